@@ -46,7 +46,11 @@ class Engine(Protocol):
 
 
 class VirtualEngine:
-    """A discrete-event simulator. The seed determines the order of simultaneous events."""
+    """A discrete-event simulator. The seed determines the order of simultaneous events.
+
+    Attributes:
+        before_jump: An optional observer, which receives the time of each event before the clock moves there.
+    """
 
     virtual = True
     origin = 0.0
@@ -54,6 +58,7 @@ class VirtualEngine:
     def __init__(self, random: Random, time_limit: float, event_limit: int) -> None:
         self.now = 0
         self.events = 0
+        self.before_jump: Callable[[int], None] | None = None
         self._random = random.random
         self._heap: list[tuple[int, float, int, Action]] = []
         self._added = 0
@@ -105,6 +110,8 @@ class VirtualEngine:
             )
         if self.events > self._event_limit:
             raise Unfinished(f"the run did not end within {self._event_limit} events")
+        if self.before_jump is not None:
+            self.before_jump(when)
         self.now = self._loop.now = when
         if action is not None:
             action()

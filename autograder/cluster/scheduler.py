@@ -52,10 +52,15 @@ class Scheduler:
         self._trace = cluster.trace
         self._cost, self._gap = random.random, (gaps or random).random
         self.file_rules: list[FileRule] = []
+        self._canceled: list[int] = []  # the numbers of messages whose next delivery is skipped
 
     def deliver_at(self, when: int, message: Message) -> None:
         """Schedule the delivery of a message, at a time in microseconds."""
         self._engine.at(when, partial(self._deliver, message))
+
+    def cancel_delivery(self, message: Message) -> None:
+        """Skip the next scheduled delivery of a message."""
+        self._canceled.append(message.number)
 
     def deliver_together(self, messages: Sequence[Message]) -> None:
         """Deliver messages now, in order. A node receives all of its messages in one step."""
@@ -68,6 +73,9 @@ class Scheduler:
                 self.wake_soon(member)
 
     def _deliver(self, message: Message, wake: bool = True) -> None:
+        if message.number in self._canceled:
+            self._canceled.remove(message.number)
+            return
         now = self._engine.now
         if endpoint := self._cluster.endpoints.get(message.dest):
             self._trace.add(now, "deliver", message.dest, message)

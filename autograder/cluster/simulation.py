@@ -156,7 +156,7 @@ class Simulation:
         self.notify()
 
     def _start_frame(self, member: Member) -> Start:
-        program = member.program
+        program, log = member.program, self.states
         return Start(
             id=member.id,
             peers=program.peers,
@@ -176,7 +176,8 @@ class Simulation:
             virtual=self.engine.virtual,
             output=OUTPUT if self.transcript is None else self.transcript.output_limit(),
             log_level=self.log_level,
-            recorded=() if self.states is None else recorded_ids(member),
+            recorded=recorded_ids(member) if log and log.only in (None, member.id) else (),
+            traces_lines=log is not None and log.only is None,
         )
 
     def terminate(

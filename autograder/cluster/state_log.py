@@ -37,10 +37,13 @@ class StateLog:
 
     Args:
         before_step: A function to call with the index of each step that is about to run.
+        only: The ID of the one process to record, without the lines that ran, which is much faster.
     """
 
-    def __init__(self, before_step: Callable[[int], None] | None = None) -> None:
-        self.states = States()
+    def __init__(
+        self, before_step: Callable[[int], None] | None = None, only: str | None = None
+    ) -> None:
+        self.states, self.only = States(), only
         self._before_step = before_step
         self._received: dict[str, list[int]] = {}  # the messages for each node's next step
         self._current: dict[str, int] = {}  # each node's latest step

@@ -1,17 +1,23 @@
 """Games: a student crashes nodes, sends requests and moves time, and watches their own code react.
 
-A game is a seed and a list of moves. Each screen comes from a new replay of all moves on the inline
-host, so no simulation has to be kept alive. Undo shortens the list, and after an edit the same list
-runs on the new code.
+A game is a seed and a list of moves. Python replays the moves on the inline host and returns a
+recording, so no simulation has to be kept alive, and after an edit the same list runs on the new code.
+The stage animates a recording and rewinds it without Python. A move in the past shortens the list.
 
-game.py        `Game`, whose methods are the moves; a lab subclasses it in its suite's `play.py`
-picture.py     the rows, chips and buttons in which a game describes its state
-replay.py      the entry point: a list of moves in, screens out
-screen.py      lays out a screen as a tree of `Element`s, which play.css styles
-traffic.py     the messages and printed output of the last move
-saved_test.py  writes the moves as a pytest test
-
-The notebook's panel and the workspace's tab only keep the moves, and display the tree.
+game.py         `Game`, whose methods are the moves; a lab subclasses it in its suite's `play`
+picture.py      the actors, rows and labels in which a game describes its state
+goals.py        the things to try, and the `Director` through which a script shows one
+in_flight.py    the messages that a player can drop, hold and release
+replay.py       the entry point: a request in, a recording or a file out
+moves.py        the validation of a request's moves and options
+run.py          one run of the moves, which takes the pictures
+recording.py    the format of a recording
+traffic.py      a recording's messages, and the rule for which of them are routine
+inspection.py   one node's fields and timers over time
+failure.py      the report of a run that has failed
+saved_test.py   the moves as a pytest test
+shared_page.py  a recording as one HTML file, without anything that reveals the code
+stage/          the renderer that the workspace, the notebook, the book and that file all use
 
 A game draws from messages and the lab's interfaces, so it looks right for any design. Drawing must
 not change the run, because a saved test repeats the run without drawing.

@@ -1,4 +1,4 @@
-"""The base class of the labs' games, with the moves that advance time."""
+"""The base class of the labs' games, with the moves that concern time and single messages."""
 
 from __future__ import annotations
 
@@ -13,12 +13,17 @@ from autograder.cluster.cluster import Cluster
 from autograder.cluster.errors import SessionLost
 from autograder.cluster.message_faults import First
 from autograder.cluster.trace import Event, Message
-from autograder.play.picture import Row
+from autograder.play.goals import Choice, Goal, Move
+from autograder.play.in_flight import InFlight
+from autograder.play.picture import Actor, Label, Row
+from autograder.play.recording import Line, Option, Pace
+from autograder.sanitize import line
 
-Move = tuple[Any, ...]  # the name of a method of `Game`, and its arguments
+TIME_MOVES = "wait", "next_message"
 LATENCY = 0.005  # seconds; long enough to make a move while a message is in flight
 _REACTION = 0.001  # seconds for a node to handle a move or a message
 _LONGEST_SILENCE = 1.0  # seconds
+_MAX_SENTENCE = 200  # characters
 
 
 class Game(ABC):
@@ -26,29 +31,50 @@ class Game(ABC):
 
     A move starts a call, but does not wait for its result. It is valid in every state, because the
     same moves may run on different code. For example, a call on a crashed node does nothing.
+
+    Attributes:
+        cluster: The cluster.
+        options: The value of each of the lab's options.
+        in_flight: The messages that are on their way.
+        narration: The changes so far, in words.
+        reached: The time at which each goal was reached, by its ID.
     """
 
-    MOVES: ClassVar[tuple[str, ...]]  # besides `wait` and `next_message`
-    EXAMPLE: ClassVar[tuple[Move, ...]]  # the moves behind a static page's picture
+    MOVES: ClassVar[tuple[str, ...]]  # besides those of this class
+    OPTIONS: ClassVar[tuple[Option, ...]] = ()
+    GOALS: ClassVar[tuple[Goal, ...]]
+    EXAMPLE: ClassVar[
+        tuple[Move, ...]
+    ]  # the moves of the recording that a reader without code sees
     LEGEND: ClassVar[str]
-    # While time runs continuously, a frame lasts until a message arrives, within these seconds.
-    FRAME: ClassVar[tuple[float, float]] = LATENCY, 0.1
+    PACE: ClassVar[Pace] = Pace(idle=1.0)
+    HEIGHT: ClassVar[int] = 250  # of the stage, in pixels
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
-        self.arrivals = 0  # the number of messages that were delivered or lost
+        self.options = {option.name: option.choices[0][0] for option in self.OPTIONS}
+        self.in_flight = InFlight(cluster)
+        self.narration: list[Line] = []
+        self.reached: dict[str, int] = {}
         self._arrived = asyncio.Event()
         self._turns: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self._calls = Counter[str]()
         self._losses: dict[str, First] = {}
         self._tasks: list[asyncio.Task[None]] = []
         cluster.network.latency = LATENCY
-        cluster.trace.watchers.append(self._count_arrival)
+        cluster.trace.watchers.append(self._note_arrival)
 
     @classmethod
-    async def start(cls, cluster: Cluster) -> Self:
-        """Start the lab's nodes, on a network where each message takes about 5 ms."""
+    async def start(cls, cluster: Cluster, **options: Choice) -> Self:
+        """Start the lab's nodes, on a network where each message takes about 5 ms.
+
+        Raises:
+            TypeError: If the lab's game does not have one of the options.
+        """
         game = cls(cluster)
+        if unknown := options.keys() - game.options.keys():
+            raise TypeError(f"this game has no option {min(unknown)!r}")
+        game.options |= options
         await game._set_up()
         await game._react()
         return game
@@ -65,25 +91,64 @@ class Game(ABC):
                 await self._arrived.wait()
         await self._react()
 
+    async def drop_message(self, src: str, dest: str, type: str, skip: int = 0) -> None:
+        """Lose the oldest message of a type that is on its way between two nodes, after `skip` others."""
+        if message := self.in_flight.find(src, dest, type, skip):
+            self.in_flight.drop(message)
+            self._say(f"{self._name_of(message)} is dropped", "bad")
+
+    async def hold_message(self, src: str, dest: str, type: str, skip: int = 0) -> None:
+        """Stop such a message until it is released."""
+        message = self.in_flight.find(src, dest, type, skip)
+        if message and not self.in_flight.is_held(message):
+            self.in_flight.hold(message)
+            self._say(f"{self._name_of(message)} is held")
+
+    async def release_message(self, src: str, dest: str, type: str, skip: int = 0) -> None:
+        """Let such a message travel on, if it is held."""
+        message = self.in_flight.find(src, dest, type, skip)
+        if message and self.in_flight.is_held(message):
+            self.in_flight.release(message)
+            self._say(f"{self._name_of(message)} is released")
+
+    def goals(self) -> dict[str, bool]:
+        """Return the things to try, and whether the player has achieved each one."""
+        self.update()
+        return {goal.text: goal.id in self.reached for goal in self.GOALS}
+
     @abstractmethod
     async def _set_up(self) -> None:
         """Start the nodes."""
 
     @abstractmethod
-    def rows(self) -> Iterator[Row]:
-        """Yield the picture of the current state."""
+    def picture(self) -> Iterator[Actor | Row]:
+        """Yield the picture of the current state. This runs after most events, so it must be quick."""
 
-    @abstractmethod
-    def goals(self) -> dict[str, bool]:
-        """Return the things to try, and whether the player has achieved each one."""
+    def update(self) -> None:
+        """Narrate changes and note goals before a picture. Saved tests skip this, so it checks nothing."""
+        return
 
-    def label(self, message: Message) -> str:
-        """Return the lab's own description of a message, or "" for the generic one."""
-        return ""
+    def describe(self, message: Message) -> Label | None:
+        """Return the lab's label for a message, or None for the generic one. This runs after the game."""
+        return None
 
-    def _count_arrival(self, event: Event) -> None:
+    def _say(self, text: str, look: str = "") -> None:
+        """Add a sentence, without a final period, to the narration. It must not quote the program."""
+        self.narration.append(Line(self.cluster.engine.now, line(text, _MAX_SENTENCE), look))
+
+    def _reach(self, id: str) -> None:
+        if id not in self.reached:
+            self.reached[id] = self.cluster.engine.now
+            [goal] = (each for each in self.GOALS if each.id == id)
+            self._say(f"Goal reached: {goal.title}", "goal")
+
+    def _name_of(self, message: Message) -> str:
+        names = {each.address: each.id for each in self.picture() if isinstance(each, Actor)}
+        src, dest = (names.get(each, each) for each in (message.src, message.dest))
+        return f"The {'message' if message.in_reply_to is None else 'reply'} from {src} to {dest}"
+
+    def _note_arrival(self, event: Event) -> None:
         if event.kind in ("deliver", "drop"):
-            self.arrivals += 1
             self._arrived.set()
 
     async def _react(self) -> None:

@@ -1,63 +1,64 @@
-"""The replay of a list of moves, which gives the screens that a front end displays."""
+"""The entry point for front ends: a request in, and a recording, a node's state or a file out."""
 
 from __future__ import annotations
 
-import asyncio
 import importlib
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import closing, contextmanager
+from functools import partial
 from pathlib import Path
+from typing import Annotated, Any, Literal
 
 import msgspec
+from msgspec.structs import replace
 
 from autograder.catalog import GIVEN, LABS, SUITES
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Outcome, Runner, Settings
-from autograder.play.game import Game, Move
-from autograder.play.saved_test import format_move, source_of_test
-from autograder.play.screen import Element, Frame, lay_out, render_failure
-from autograder.play.traffic import lines_since
+from autograder.cluster.state_log import StateLog
+from autograder.play.failure import stop_of
+from autograder.play.game import LATENCY, TIME_MOVES, Game
+from autograder.play.goals import Move
+from autograder.play.inspection import Inspection, inspect_node
+from autograder.play.moves import valid_moves, valid_options
+from autograder.play.recording import File, Progress, Recording, Stop
+from autograder.play.run import Run
+from autograder.play.saved_test import source_of_test
+from autograder.play.shared_page import shared_page
 from autograder.verdict import Verdict
 
-MAX_MOVES = 200
-MAX_SECONDS = 90
-MAX_TEXT = 40  # characters that a player types into one field
-_MAX_EVENTS = 200_000
-_EARLIER_LINES = 12
-_FRAMES = 30  # of continuous time per replay
+MAX_EVENTS = 200_000
+_SEEDS_TO_SHOW = 6  # that Show me tries
+_EPILOGUE = 0.3  # seconds that are recorded after a script's last move
 
 
 class Request(msgspec.Struct):
-    """A game to replay. With `runs`, time then runs on for some frames, which count as one move."""
-
-    lab: str
-    moves: list[Move] = []
-    seed: int = 1
-    runs: bool = False
-
-
-class Screen(msgspec.Struct):
-    """The state of a game, ready to display.
+    """A game, and what a front end wants of it.
 
     Attributes:
-        tree: The picture and all controls.
-        moves: The moves, which replace those of the front end when it shows this screen.
-        undo: The number of moves that Undo keeps.
-        is_over: Whether a failure or a limit has stopped the game.
-        test: The source for "Save as a test".
+        lab: The lab's name.
+        moves: The moves.
+        seed: The seed.
+        options: The keyword arguments of `Game.start`.
+        until: The second until which time runs on after the last move.
+        wants: A `recording`, a goal's `demonstration`, a node's `fields`, a `test` or a shared `page`.
+        subject: The ID of that goal, or the address of that node.
     """
 
-    tree: Element
-    moves: list[Move]
-    undo: int
-    is_over: bool
-    test: str
+    lab: str
+    moves: Annotated[list[Move], msgspec.Meta(max_length=10_000)] = []
+    seed: int = 1
+    options: dict[str, Any] = {}
+    until: float = 0.0
+    wants: Literal["recording", "demonstration", "fields", "test", "page"] = "recording"
+    subject: str = ""
 
 
 def playable_labs() -> list[str]:
     """Return the labs that have a game in this copy of the course."""
-    return [name for name in LABS if (SUITES / name / "play.py").exists()]
+    paths = "play.py", "play/__init__.py"
+    return [name for name in LABS if any((SUITES / name / each).exists() for each in paths)]
 
 
 def game_of(lab: str) -> type[Game]:
@@ -66,121 +67,105 @@ def game_of(lab: str) -> type[Game]:
     return game
 
 
-def replay(request: Request, root: Path) -> list[Screen]:
-    """Run a game on a solution directory, in this process.
+def answer(request: Request, root: Path) -> Recording | Inspection | File:
+    """Answer a request by running its game on a solution directory, in this process."""
+    match request.wants:
+        case "recording":
+            return record(request, root)
+        case "demonstration":
+            return demonstrate(request, root)
+        case "fields":
+            return inspect(request, root)
+        case "test":
+            game = _new_run(request).recording
+            options = {
+                option.name: game.options[option.name]
+                for option in game.offered
+                if game.options[option.name] != option.choices[0][0]
+            }
+            return File("test_my_game.py", source_of_test(game.lab, game.seed, game.moves, options))
+        case "page":
+            return File(f"{request.lab}-game.html", shared_page(record(request, root)))
 
-    Return the screen after the last move, followed by one for each frame if the request `runs`.
-    """
-    run = _Replay(request)
-    settings = Settings(root, GIVEN, "inline", events=_MAX_EVENTS, transcripts=True)
-    with closing(Runner(settings)) as runner:
+
+def record(request: Request, root: Path) -> Recording:
+    """Replay a game."""
+    run = _new_run(request)
+    with _runner(root) as runner:
         outcome = runner.run_once(run.play, request.seed)
         if _has_code_to_quote(outcome):
-            outcome = with_states(runner, _Replay(request).play, outcome)
-    return [*run.screens(outcome)]
+            outcome = with_states(runner, _new_run(request).play, outcome)
+    recording = run.recording
+    limit = f"{MAX_EVENTS:,} events" if outcome.events > MAX_EVENTS else run.limit
+    if outcome.verdict is not Verdict.PASS and outcome.events <= MAX_EVENTS:
+        moves = sum(name not in TIME_MOVES for name, *_ in recording.moves)
+        recording.stop = stop_of(outcome, run.made, moves)
+    elif limit:
+        recording.stop = Stop("limit", f"The game has reached its limit of {limit}.")
+    return recording
+
+
+def demonstrate(request: Request, root: Path) -> Recording:
+    """Record moves that reach the goal `subject` on this code, or that make the code fail on the way.
+
+    If there are none, record the request's own game, with a notice.
+    """
+    goal = next((each for each in game_of(request.lab).GOALS if each.id == request.subject), None)
+    missed = ""
+    for seed in range(request.seed, request.seed + _SEEDS_TO_SHOW):
+        if goal is None or goal.script is None:
+            break
+        attempt = Request(request.lab, seed=seed, options={**goal.options})
+        run = _new_run(attempt)
+        with _runner(root) as runner:
+            outcome = runner.run_once(partial(run.follow, goal.script), seed)
+        missed = run.missed or missed
+        is_reached = any(e.id == goal.id and e.reached is not None for e in run.recording.goals)
+        if is_reached or outcome.verdict is not Verdict.PASS:
+            return record(replace(attempt, moves=[*run.recording.moves, ("wait", _EPILOGUE)]), root)
+    reason = f" It waited in vain until {missed}." if missed else ""
+    notice = (
+        f"Show me found no moves that reach this goal on your code.{reason} That need not be a bug."
+    )
+    return replace(record(request, root), notice=notice)
+
+
+def inspect(request: Request, root: Path) -> Inspection:
+    """Replay a game, and record the state of the node `subject`."""
+    log, run = StateLog(only=request.subject), _new_run(request)
+
+    async def play(cluster: Cluster) -> None:
+        cluster.states = log
+        await run.play(cluster)
+
+    with _runner(root) as runner:
+        runner.run_once(play, request.seed)
+    return inspect_node(log.states, request.subject)
+
+
+@contextmanager
+def _runner(root: Path) -> Iterator[Runner]:
+    settings = Settings(root, GIVEN, "inline", events=MAX_EVENTS, transcripts=True)
+    with closing(Runner(settings)) as runner:
+        yield runner
 
 
 def _has_code_to_quote(outcome: Outcome) -> bool:
-    is_costly = outcome.is_stuck or outcome.events > _MAX_EVENTS
+    is_costly = outcome.is_stuck or outcome.events > MAX_EVENTS
     return outcome.failure is not None and not (outcome.failure.stub or is_costly)
 
 
-class _Replay:
-    """One run of a request, which collects each frame with the moves that lead to it."""
-
-    def __init__(self, request: Request) -> None:
-        self._request = request
-        self._class = game_of(request.lab)
-        self._frames: list[tuple[Frame, list[Move]]] = []
-        self._moves: list[Move] = []
-        self._begun = 0  # moves
-        self._since = 0  # the time at which the last move or frame began
-        self._notice = ""
-        for move in request.moves:
-            try:
-                self._moves.append(self._parse(move))
-            except ValueError as problem:
-                self._notice = str(problem)
-
-    def _parse(self, move: Move) -> Move:
-        """Check the text that a player has typed, and convert a put's version."""
-        if move[0] not in ("wait", "next_message", *self._class.MOVES):
-            raise ValueError(f"This game has no move {move[0]!r}.")
-        if any(isinstance(each, str) and len(each) > MAX_TEXT for each in move):
-            raise ValueError(f"A key, value or command may have at most {MAX_TEXT} characters.")
-        match move:
-            case ("put", client, key, value, str(typed)):
-                if (version := typed.strip()) in ("", "auto"):
-                    return "put", client, key, value
-                if not (version.isdecimal() and len(version) < 10):
-                    raise ValueError(f"A version is a number, such as 0 or 3, not {typed!r}.")
-                return "put", client, key, value, int(version)
-        return move
-
-    async def play(self, cluster: Cluster) -> None:
-        """Make the moves, and take a frame at the end, even if the run fails."""
-        game = await self._class.start(cluster)
-        try:
-            for name, *arguments in self._moves:
-                if self._limit(cluster.now):
-                    break
-                self._begun, self._since = self._begun + 1, cluster.engine.now
-                await getattr(game, name)(*arguments)
-            if self._request.runs and not self._limit(cluster.now):
-                await self._run_on(game)
-        finally:
-            self._take_frame(game)
-
-    async def _run_on(self, game: Game) -> None:
-        cluster, made, seconds = game.cluster, self._moves, 0.0
-        shortest, longest = game.FRAME
-        for _ in range(_FRAMES):
-            self._take_frame(game)
-            self._begun, self._since, arrivals = len(made) + 1, cluster.engine.now, game.arrivals
-            for _ in range(round(longest / shortest)):
-                seconds = round(seconds + shortest, 3)
-                self._moves = [*made, ("wait", seconds)]
-                await asyncio.sleep(shortest)
-                if game.arrivals > arrivals:
-                    break
-            if cluster.now >= MAX_SECONDS:
-                return
-
-    def _limit(self, now: float) -> str:
-        """Return the limit that the game has reached, or ""."""
-        if now >= MAX_SECONDS:
-            return f"{MAX_SECONDS} s of virtual time"
-        return f"{MAX_MOVES} moves" if self._begun >= MAX_MOVES else ""
-
-    def _take_frame(self, game: Game) -> None:
-        rows = [*game.rows()]
-        names = {row.address: row.id for row in rows if row.address}
-        lines = lines_since(game, self._since, names)
-        move = self._moves[self._begun - 1] if self._begun else None
-        title = f"Move {self._begun}: {format_move(move)}" if move else "Start"
-        frame = Frame(game.cluster.now, rows, lines, game.goals(), game.LEGEND, title)
-        for previous, _ in self._frames[-1:]:
-            ended = (each for each in previous.lines if each.fate != "in flight")
-            frame.earlier = [*previous.earlier, *ended][-_EARLIER_LINES:]
-        self._frames.append((frame, self._moves))
-
-    def screens(self, outcome: Outcome) -> Iterator[Screen]:
-        """Yield a screen for each frame. The last one shows why the game has stopped, if it has."""
-        *earlier, (last, moves) = self._frames or [(Frame(), self._moves)]
-        yield from (self._screen(frame, made, len(made)) for frame, made in earlier)
-        limit = self._limit(last.now)
-        if outcome.events > _MAX_EVENTS:
-            limit = f"{_MAX_EVENTS:,} events"
-        elif outcome.verdict is not Verdict.PASS:
-            last.failure, limit = render_failure(outcome, self._begun, len(moves)), ""
-        if limit:
-            self._notice = f"The game has reached its limit of {limit}. Press Undo or Reset."
-        last.is_over = bool(limit or last.failure)
-        # If the code does not even start, Undo must not discard the whole game.
-        yield self._screen(last, moves, self._begun or len(moves))
-
-    def _screen(self, frame: Frame, moves: list[Move], made: int) -> Screen:
-        request = self._request
-        tree = lay_out(frame, self._notice, request.runs and not frame.is_over)
-        test = source_of_test(request.lab, request.seed, moves)
-        return Screen(tree, moves, max(made - 1, 0), frame.is_over, test)
+def _new_run(request: Request) -> Run:
+    game = game_of(request.lab)
+    moves, notice = valid_moves(game, request.moves)
+    goals = [
+        Progress(e.id, e.title, e.text, e.hint, {**e.options}, e.script is not None, None)
+        for e in game.GOALS
+    ]
+    recording = Recording(
+        lab=request.lab, title=LABS[request.lab].title, seed=request.seed,
+        options=valid_options(game, request.options), moves=moves, notice=notice,
+        offered=[*game.OPTIONS], legend=game.LEGEND, pace=game.PACE, height=game.HEIGHT,
+        latency=round(LATENCY * 1e6), goals=goals,
+    )  # fmt: skip
+    return Run(game, recording, request.until)

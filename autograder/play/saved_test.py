@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 
-from autograder.play.game import Move
+from autograder.play.goals import Choice, Move
 
 _TEST = '''\
 from autograder.testing import Cluster, {lab}, with_seed
@@ -14,13 +14,17 @@ from autograder.testing import Cluster, {lab}, with_seed
 @with_seed({seed})
 async def test_my_game(cluster: Cluster) -> None:
     """These moves break no safety rule and raise no exception."""
-    game = await {lab}.Game.start(cluster)
+    game = await {lab}.Game.start(cluster{options})
 '''
 
 
-def source_of_test(lab: str, seed: int, moves: Sequence[Move]) -> str:
+def source_of_test(
+    lab: str, seed: int, moves: Sequence[Move], options: Mapping[str, Choice] | None = None
+) -> str:
     """Return a test module that repeats the moves."""
-    return _TEST.format(lab=lab, seed=seed) + "".join(f"    {each}\n" for each in _lines(moves))
+    keywords = "".join(f", {name}={value}" for name, value in (options or {}).items())
+    header = _TEST.format(lab=lab, seed=seed, options=keywords)
+    return header + "".join(f"    {each}\n" for each in _lines(moves))
 
 
 def format_move(move: Move) -> str:
@@ -34,7 +38,7 @@ def _lines(moves: Sequence[Move]) -> Iterator[str]:
     for key, group in groupby(moves, lambda move: "wait" if move[0] == "wait" else move):
         same = [*group]
         if key == "wait":
-            yield f"await game.wait({sum(move[1] for move in same):g})"
+            yield f"await game.wait({round(sum(move[1] for move in same), 6):.12g})"
         elif len(same) > 2:
             yield f"for _ in range({len(same)}):"
             yield f"    await game.{format_move(same[0])}"

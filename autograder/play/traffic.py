@@ -1,74 +1,97 @@
-"""The messages and the printed output of the last move."""
+"""The messages and the printed output of a recording.
+
+Heartbeats and polls would bury the few messages that matter. So an exchange is *routine* if it only
+repeats the previous one between the same two nodes: the same request for the same call, with the same
+fate and the same reply. The get that follows a lock's `Maybe` is therefore never routine, and neither
+is the poll that finally finds the lock free.
+"""
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import NamedTuple
 
+from autograder.checkers.labels import describe_error, key_in
 from autograder.play.game import Game
+from autograder.play.picture import Label
+from autograder.play.recording import Flight, Print
 from autograder.report.diagram_input import Transmission, find_transmissions
 from autograder.report.events.messages import MessageIndex
 from autograder.report.logs.rows import printed_rows
+from autograder.sanitize import line
 
-_LOOK_BACK = 200  # events, for the messages in flight and the requests that replies answer
-_MAX_LINES = 200
-_FREQUENT = 4  # repetitions; fewer may be retries, whose order matters
-
-
-class Line(NamedTuple):
-    """A message, or without `dest` a printed line, with the time of its first repetition.
-
-    `fate` is "delivered", "lost", "in flight" or "printed".
-    """
-
-    now: int
-    src: str
-    dest: str
-    text: str
-    fate: str
-    is_reply: bool = False
-    times: int = 1
+MAX_PRINTS = 5_000  # lines; the last ones are kept
+_MAX_TEXT, _MAX_DETAIL = 18, 200  # characters
 
 
-def lines_since(game: Game, since: int, names: Mapping[str, str]) -> list[Line]:
-    """Return the lines from the time `since` on. A frequent message, such as a heartbeat, appears once."""
-    repeats: dict[object, list[Line]] = defaultdict(list)
-    for each in _messages(game, since):
-        repeats[each._replace(now=0)].append(each)
-    lines = _printed(game, since)
-    for same in repeats.values():
-        lines += same if len(same) < _FREQUENT else [same[0]._replace(times=len(same))]
-    lines.sort(key=lambda each: each.now)
-    if (omitted := len(lines) - _MAX_LINES) > 0:
-        lines[:omitted] = [Line(since, "", "", f"({omitted:,} earlier lines)", "printed")]
-    return [
-        each._replace(src=names.get(each.src, each.src), dest=names.get(each.dest, each.dest))
-        for each in lines
-    ]
+def flights_of(game: Game) -> tuple[list[Flight], list[Label]]:
+    """Return all messages so far, and the labels to which they refer."""
+    sent = find_transmissions(game.cluster.trace.events)
+    labels = [*_labels(game, sent)]
+    repeated = _repeated(sent, labels)
+    numbers: dict[Label, int] = {}
+    flights = []
+    for each, label in zip(sent, labels, strict=True):
+        message = each.message
+        holds = game.in_flight.holds.get(message.number, [])
+        is_touched = bool(holds) or message.number in game.in_flight.dropped
+        is_routine = (label.is_routine or message.number in repeated) and not is_touched
+        ended = each.last if each.arrived or each.lost else None
+        number = numbers.setdefault(label, len(numbers))
+        route = message.src, message.dest, message.type
+        flights.append(Flight(*route, number, each.sent, ended, bool(each.lost), is_routine, holds))
+    clean = [Label(line(e.text, _MAX_TEXT), line(e.detail, _MAX_DETAIL), e.kind) for e in numbers]
+    return flights, clean
 
 
-def _messages(game: Game, since: int) -> list[Line]:
-    events = game.cluster.trace.events
-    first = next((n for n, event in enumerate(events) if event.now >= since), len(events))
-    recent = find_transmissions(events[max(0, first - _LOOK_BACK) :])
-    index, lines = MessageIndex(recent, [*game.cluster.history]), []
-    for number, each in enumerate(recent):
-        message, fate = each.message, _fate(each)
-        if each.last >= since or fate == "in flight":
-            text = game.label(message) or index.describe(number)
-            is_reply = message.in_reply_to is not None
-            lines.append(Line(each.sent, message.src, message.dest, text, fate, is_reply))
-    return lines
+def _labels(game: Game, sent: Sequence[Transmission]) -> Iterator[Label]:
+    index = None  # it decodes every message, so it is built only if the lab leaves one to it
+    for number, each in enumerate(sent):
+        if label := game.describe(each.message):
+            yield label
+        else:
+            index = index or MessageIndex(sent, [*game.cluster.history])
+            yield _generic_label(index, number)
 
 
-def _fate(transmission: Transmission) -> str:
-    return "delivered" if transmission.arrived else "lost" if transmission.lost else "in flight"
+def _generic_label(index: MessageIndex, number: int) -> Label:
+    message, body = index.transmissions[number].message, index.bodies[number]
+    detail = index.describe(number)
+    if message.in_reply_to is None:
+        return Label(f"{message.type} {key_in(body)}".strip(), detail)
+    if message.type == "error" and isinstance(code := body.get("code"), int):
+        return Label(describe_error(code), detail, "refusal")
+    return Label("ok" if message.type.endswith("_ok") else message.type, detail, "ok")
 
 
-def _printed(game: Game, since: int) -> list[Line]:
+def _repeated(sent: Sequence[Transmission], labels: Sequence[Label]) -> set[int]:
+    """Return the numbers of the requests and replies whose exchange repeats the previous one."""
+    exchanges: list[list[int]] = []  # the indexes of each request and its reply
+    waiting: dict[tuple[str, int | None], list[int]] = {}  # a restarted node reuses its IDs
+    for index, each in enumerate(sent):
+        message = each.message
+        if message.in_reply_to is None:
+            exchanges.append([index])
+            waiting[message.src, message.msg_id] = exchanges[-1]
+        else:
+            waiting.get((message.dest, message.in_reply_to), []).append(index)
+    previous: dict[tuple[str, str], object] = {}
+    repeated: set[int] = set()
+    for exchange in exchanges:
+        request = sent[exchange[0]].message
+        summary = request.operation, [(labels[n].detail, bool(sent[n].lost)) for n in exchange]
+        if previous.get((request.src, request.dest)) == summary:
+            repeated.update(sent[n].message.number for n in exchange)
+        previous[request.src, request.dest] = summary
+    return repeated
+
+
+def prints_of(game: Game) -> list[Print]:
+    """Return the nodes' output so far."""
     transcript = game.cluster.transcript
     assert transcript is not None
-    recent = replace(transcript, entries=[each for each in transcript.entries if each.now >= since])
-    return [Line(row.now, row.node, "", row.text, "printed") for row in printed_rows(recent)]
+    rows = printed_rows(replace(transcript, entries=transcript.entries[-MAX_PRINTS:]))
+    prints = [Print(row.now, row.node, line(row.text, _MAX_DETAIL)) for row in rows]
+    if (omitted := len(transcript.entries) - MAX_PRINTS) > 0:
+        prints.insert(0, Print(0, "", f"({omitted:,} earlier lines are not kept)"))
+    return prints

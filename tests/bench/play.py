@@ -7,7 +7,7 @@ import time
 
 import msgspec
 
-from autograder.play.replay import Request, replay
+from autograder.play.replay import Request, record
 from autograder.testing import REPOSITORY, Verdict, raft, run_test
 from tests.bench.results import Row, at_most, interleave, ratio
 
@@ -42,8 +42,8 @@ def _bare():
 
 def _with_picture():
     began = time.process_time()
-    [screen] = replay(Request("raft", MOVES), SOLUTIONS)
-    assert msgspec.json.encode(screen).count(b"is-done") >= 12, "six commands on two servers"
+    recording = record(Request("raft", MOVES), SOLUTIONS)
+    assert msgspec.json.encode(recording).count(b"done") >= 12, "six commands on two servers"
     return time.process_time() - began
 
 

@@ -1,30 +1,48 @@
-"""Helpers that replay games and read their screens."""
+"""Helpers that replay games and read their recordings."""
 
-import html
-import re
-
-from autograder.play.replay import Request, replay
-from autograder.play.screen import static_html
+from autograder.play.replay import Request, record
 from tests.mutants import mutants
 from tests.mutants.mutants import SOLUTIONS
 
 WAIT, NEXT = ("wait", 1), ("next_message",)
 
 
-def screen_of(lab, moves, root=SOLUTIONS, seed=1):
-    [screen] = replay(Request(lab, [*moves], seed), root)
-    return screen
+def play(lab, moves, root=SOLUTIONS, seed=1, **options):
+    """Return the recording of some moves, all of which must be valid."""
+    recording = record(Request(lab, [*moves], seed, options), root)
+    assert recording.notice == ""
+    return recording
 
 
-def elements(element):
-    yield element
-    for child in element.children:
-        yield from elements(child)
+def _parts_at(tracks, time):
+    for track in tracks:
+        shown = [part for since, part in track if time is None or since <= time]
+        if shown and shown[-1] is not None:
+            yield shown[-1]
 
 
-def text_of(screen, key="play"):
-    [element] = (each for each in elements(screen.tree) if each.key == key)
-    return html.unescape(" ".join(re.sub("<[^>]*>", " ", static_html(element)).split()))
+def actors(recording, time=None):
+    """Return the actors by ID, at a time in microseconds or at the end."""
+    return {each.id: each for each in _parts_at(recording.actors, time)}
+
+
+def rows(recording, table, time=None):
+    """Return the chips of a table's rows by label, at a time in microseconds or at the end."""
+    return {e.label: e.chips for e in _parts_at(recording.rows, time) if e.table == table}
+
+
+def said(recording):
+    return [line.text for line in recording.narration]
+
+
+def reached(recording):
+    return {goal.id for goal in recording.goals if goal.reached is not None}
+
+
+def listed_messages(recording):
+    """Return the messages that are not routine, as in `p1 → n1 get x`."""
+    shown = (each for each in recording.flights if not each.is_routine)
+    return [f"{each.src} → {each.dest} {recording.labels[each.label].detail}" for each in shown]
 
 
 def mutant_root(name, folder):

@@ -58,7 +58,7 @@ def standalone_css() -> str:
     return re.sub(r"var\((--[\w-]+)\)", lambda match: colors[match[1]], "".join(rules))
 
 
-def _content_security_policy(script: str) -> str:
+def content_security_policy(script: str) -> str:
     """Return a `<meta>` policy that allows only our script and forbids network access."""
     digest = base64.b64encode(hashlib.sha256(script.encode()).digest()).decode()
     rules = f"default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-{digest}'"
@@ -68,7 +68,7 @@ def _content_security_policy(script: str) -> str:
 
 def document(title: str, inside: str, style: str = "", script: str = JS) -> str:
     """Wrap HTML in a self-contained page with the shared styles, an additional `style` and a script."""
-    policy = _content_security_policy(script)
+    policy = content_security_policy(script)
     return (
         f'<!doctype html><html lang="en"><head><meta charset="utf-8">{policy}'
         '<meta name="viewport" content="width=device-width, initial-scale=1">'

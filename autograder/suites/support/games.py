@@ -9,10 +9,12 @@ from collections.abc import Iterable
 from contextlib import AbstractContextManager, ExitStack
 from string import ascii_lowercase
 
+from msgspec.structs import replace
+
 from autograder.checkers import Operation
 from autograder.checkers.labels import describe_error, format_value
 from autograder.play.game import Game
-from autograder.play.picture import Button, Chip, Field, Row
+from autograder.play.picture import Actor, Button, Chip, Field, Place
 from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import Cluster
 
@@ -56,7 +58,7 @@ class StoreGame(Game):
     def _check(self) -> None:
         """Check the history after a call has ended."""
 
-    def _client_row(self, client: str, *buttons: Button) -> Row:
+    def _client(self, client: str, place: Place, *buttons: Button) -> Actor:
         history = self.cluster.history
         puts = sum(each.name == "put" for each in history)
         fields = Field("key", "x"), Field("value", letter(puts)), Field("version", "auto")
@@ -65,7 +67,7 @@ class StoreGame(Game):
         calls = [each for each in history if each.client == client][-1:]
         status, chips = str(calls[0]) if calls else "client", [*map(_result, calls)]
         address = self._clerks[client].address
-        return Row(client, status, chips, (get, put, *buttons), "client", address)
+        return Actor(client, status, place, chips, (get, put, *buttons), "client", address=address)
 
     def _has_raised(self, code: int) -> bool:
         return any(each.error == code for each in self.cluster.history)
@@ -83,7 +85,7 @@ def _result(call: Operation) -> Chip:
 
 
 class GroupGame(Game):
-    """A game in which the servers `n1`, `n2` and `n3` can crash and lose contact."""
+    """A game in which the servers `n1`, `n2` and so on can crash and lose contact."""
 
     def __init__(self, cluster: Cluster) -> None:
         super().__init__(cluster)
@@ -91,11 +93,14 @@ class GroupGame(Game):
 
     async def crash(self, server: str) -> None:
         """Crash a server. It keeps only its disk."""
+        if self.cluster.members[server].running:
+            self._say(f"{server} crashes", "bad")
         await self.cluster.crash(self.cluster.members[server])
         await self._react()
 
     async def restart(self, server: str) -> None:
         """Restart a server."""
+        self._say(f"{server} restarts from its disk")
         await self.cluster.restart(self.cluster.members[server])
         await self._react()
 
@@ -104,21 +109,26 @@ class GroupGame(Game):
         if server not in self._isolated:
             self._isolated[server] = ExitStack()
             self._isolated[server].enter_context(self._isolation(server))
+            self._say(f"{server} is cut off from the other servers", "bad")
 
     async def heal(self, server: str) -> None:
         """Reconnect an isolated server."""
-        self._isolated.pop(server, ExitStack()).close()
+        if server in self._isolated:
+            self._isolated.pop(server).close()
+            self._say(f"{server} is reconnected")
 
     @abstractmethod
     def _isolation(self, server: str) -> AbstractContextManager[object]:
         """Return a context in which a server is isolated."""
 
-    def _with_faults(self, row: Row) -> Row:
-        """Add a server's faults, and their buttons, to its row."""
-        status, look = row.status, row.look
+    def _with_faults(self, server: Actor) -> Actor:
+        """Add a server's faults, and their buttons, to its picture."""
+        status, look = server.status, server.look
         power, link = Button("Crash", "crash"), Button("Isolate", "isolate")
-        if not self.cluster.members[row.id].running:
+        if not self.cluster.members[server.id].running:
             status, look, power = "crashed", "down", Button("Restart", "restart")
-        if row.id in self._isolated:
+        if is_isolated := server.id in self._isolated:
             status, look, link = f"{status}, isolated", f"{look} isolated", Button("Heal", "heal")
-        return row._replace(status=status, look=look, buttons=(*row.buttons, power, link))
+        cut = [each for each in server.links if is_isolated or each in self._isolated]
+        buttons = *server.buttons, power, link
+        return replace(server, status=status, look=look, buttons=buttons, cut=[*server.cut, *cut])

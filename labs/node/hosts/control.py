@@ -343,6 +343,7 @@ class Start(msgspec.Struct):
     output: int = OUTPUT  # characters that the node may print to each stream
     log_level: int | None = None  # the initial level of `logging`, if not Python's default
     recorded: tuple[str, ...] = ()  # to record the state: the ID of the node, or of its sessions
+    traces_lines: bool = True  # whether that record includes the lines that ran
 
 
 class ChannelClosed(NodeError):

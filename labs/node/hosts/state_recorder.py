@@ -53,8 +53,8 @@ Tracer = Callable[[FrameType, str, Any], Any]
 class StateRecorder:
     """The recorder of one incarnation of a node, which must exist before the node sets any timer."""
 
-    def __init__(self, id: str, loop: VirtualLoop, roots: Roots) -> None:
-        self._id, self._loop, self._roots = id, loop, roots
+    def __init__(self, id: str, loop: VirtualLoop, roots: Roots, traces: bool = True) -> None:
+        self._id, self._loop, self._roots, self._traces = id, loop, roots, traces
         self._tree, self._paths = StateTree({}), CodePaths(loop, roots)
         self._is_attached = self._is_running = False
         self._lines_left = MAX_TRACED_LINES
@@ -79,7 +79,8 @@ class StateRecorder:
         self._is_running = True
         self._lines_left = MAX_TRACED_LINES if self._tree.compared <= MAX_TRACED_ITEMS else 0
         current = sys.gettrace()
-        if current is None or isinstance(getattr(current, "__self__", None), StateRecorder):
+        is_free = current is None or isinstance(getattr(current, "__self__", None), StateRecorder)
+        if self._traces and is_free:
             sys.settrace(self._on_call)
 
     def take(self, is_idle: bool) -> StepState:

@@ -6,18 +6,19 @@ import asyncio
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, suppress
 
-from autograder.play.picture import Button, Chip, Field, Row, color, latest
+from autograder.play.goals import Goal
+from autograder.play.picture import Actor, Button, Chip, Field, Label, Row, color, ring
+from autograder.play.recording import Option, Pace
 from autograder.sanitize import line
 from autograder.suites.raft.diagram.history import GroupHistory, LogEntry
 from autograder.suites.raft.diagram.inference import TraceReader
-from autograder.suites.raft.diagram.labels import describe_rpc
 from autograder.suites.raft.group import ServerStatus, start
+from autograder.suites.raft.play.labels import label_of
 from autograder.suites.raft.wire import Appended, AppendEntries, Entry, RequestVote
 from autograder.suites.support.games import GroupGame, letter
 from autograder.testing import Event, Member, Message, SessionLost
 
 _LEADER_POLL = 0.2  # seconds; a leader may step down without sending a message
-_SHOWN_ENTRIES = 7
 
 
 class Game(GroupGame):
@@ -25,12 +26,25 @@ class Game(GroupGame):
 
     MOVES = "submit", "crash", "restart", "isolate", "heal"
     EXAMPLE = ("wait", 1), ("submit", "n3", "a"), ("wait", 1), ("crash", "n3"), ("wait", 1)
-    LEGEND = (
-        "Entries, as inferred from messages, show their term, command (∅: none), and ✓ if applied."
+    OPTIONS = (Option("servers", ((3, "3 servers"), (5, "5 servers"))),)
+    GOALS = (
+        Goal(
+            "failover",
+            "Failover",
+            "Crash or isolate the leader, and watch another server take over.",
+        ),
+        Goal(
+            "commit",
+            "Commit",
+            "Submit a command, and follow it until it is applied.",
+            "Only the leader accepts one.",
+        ),
     )
+    LEGEND = "An entry shows its term and command (∅: none). It is dashed until it is applied."
+    PACE = Pace(idle=0.25, routine=0.3)
 
     async def _set_up(self) -> None:
-        self._group = await start(self.cluster, 3, lenient=True)
+        self._group = await start(self.cluster, self.options["servers"], lenient=True)
         self._reader = TraceReader()
         self._history: GroupHistory = self._reader.group
         self._status = {server.id: ServerStatus(0, False) for server in self._group.servers}
@@ -38,7 +52,7 @@ class Game(GroupGame):
         self._candidacy: dict[str, int] = {}  # the term in which a server is asking for votes
         self._applied: dict[str, int] = {}  # each server's last index, even if the checks reject it
         self._commands = 0
-        self._refusal = "", 0.0  # the last server whose `submit` returned None, and when
+        self._led: set[int] = set()  # the terms that have had a leader
         for event in self.cluster.trace.events:
             self._reader.read(event)
         self.cluster.trace.watchers.append(self._on_event)
@@ -53,7 +67,7 @@ class Game(GroupGame):
                 entry = Entry(place[1], command)
                 self._reader.logs.on_placed(self.cluster.engine.now, server, place[0], entry)
             else:
-                self._refusal = server, self.cluster.now
+                self._say(f"{server} refuses the command: submit returned None")
         await self._react()
 
     def _isolation(self, server: str) -> AbstractContextManager[object]:
@@ -91,43 +105,40 @@ class Game(GroupGame):
                 async with asyncio.timeout(_LEADER_POLL if leads else None):
                     await changed.wait()
 
-    def rows(self) -> Iterator[Row]:
+    def update(self) -> None:
+        for server, (term, leads) in self._status.items():
+            if leads and term not in self._led:
+                self._led.add(term)
+                self._say(f"{server} wins term {term}", "good")
+        if self._group.invariants.applied:
+            self._reach("commit")
+
+    def picture(self) -> Iterator[Actor | Row]:
         command = Field("command", letter(self._commands))
         entries = sorted((e for e in self._history.entries if e.end is None), key=lambda e: e.index)
-        hidden = entries[-1].index - _SHOWN_ENTRIES if entries else 0  # the same in all logs
-        for server in self._group.servers:
+        ids = [*self._status]
+        for server, place in zip(self._group.servers, ring(len(ids)), strict=True):
             term, leads = self._status[server.id]
             role = "candidate" if self._candidacy.get(server.id) == term else "follower"
-            status = f"leader of term {term}" if leads else f"{role} in term {term}"
-            if self._refusal[0] == server.id and self.cluster.now < self._refusal[1] + 0.5:
-                status += ": submit returned None"
-            log = [each for each in entries if each.server == server.id]
-            shown = sum(each.index > hidden for each in log)
-            chips = latest([self._chip(each) for each in log], shown)
-            look = f"{color(term) if term else ''} {'leader' if leads else ''}"
+            role = "leader" if leads else role
             submit = Button("Submit", "submit", server.running, [command])
-            yield self._with_faults(Row(server.id, status, chips, [submit], look))
+            links = ids[: ids.index(server.id)]
+            actor = Actor(server.id, role, place, (), [submit], role, f"term {term}", links=links)
+            yield self._with_faults(actor)
+            log = [self._chip(each) for each in entries if each.server == server.id]
+            yield Row("log", server.id, log, "" if server.running else "down")
 
     def _chip(self, copy: LogEntry) -> Chip:
         term, command = copy.entry.term, copy.entry.command
         is_applied = copy.index <= self._applied.get(copy.server, 0)
         look = "" if command is None else "done" if is_applied else "open"
         text = "?" if copy.doubtful else "∅" if command is None else line(str(command), 8)
-        return Chip(text, f"{color(term)} {look} entry", f"t{term}")
+        return Chip(text, f"{color(term)} {look}", f"t{term}", copy.index)
 
-    def label(self, message: Message) -> str:
+    def describe(self, message: Message) -> Label | None:
         bodies = self._history.bodies
         if (body := bodies.get(message.number)) is None:
-            return ""
-        request = bodies.get(self._history.request_of.get(message.number, 0))
-        return describe_rpc(body, request, message.dest).text
-
-    def goals(self) -> dict[str, bool]:
-        leaders = {each.server for each in self._history.periods if each.leads}
-        has_applied = bool(self._group.invariants.applied)
-        has_lost = any(each.end and each.entry.command for each in self._history.entries)
-        return {
-            "crash or isolate the leader, and watch another server take over.": len(leaders) > 1,
-            "submit a command, and follow it until it is applied.": has_applied,
-            "submit to an isolated leader, and get that entry overwritten.": has_lost,
-        }
+            return None
+        return label_of(
+            body, bodies.get(self._history.request_of.get(message.number, 0)), message.dest
+        )

@@ -1,0 +1,46 @@
+"""The report of a game that the program's failure has stopped."""
+
+from __future__ import annotations
+
+from autograder.cluster.runner.runs import Outcome
+from autograder.failure import Failure, Kind
+from autograder.play.recording import Stop
+from autograder.report.code_text import format_excerpt
+from autograder.report.failure_text import split_fields
+from autograder.report.page import render_fields
+from autograder.report.states.failed_run import quote_calls, summarize_state
+from autograder.verdict import TestVerdict
+
+_PICTURE_ROWS = 10  # of text, which the report leaves free for the picture
+
+
+def stop_of(outcome: Outcome, move: int, moves: int) -> Stop:
+    """Describe a run that failed after one of its moves, or for `move` 0 before the first."""
+    if (failure := outcome.failure) and failure.stub:
+        return Stop("stub", f"Not written yet: {failure.stub}.")
+    when = f"after move {move} of {moves}" if move else "before the first move"
+    if failure is None:
+        return Stop("error", f"Stopped {when}, by an error of the game itself.", _report(outcome))
+    return Stop("failure", f"Stopped {when}: {_cause(failure)}.", _report(outcome))
+
+
+def _cause(failure: Failure) -> str:
+    """Name the cause without the failure's message, which can quote the code and its output."""
+    if failure.kind is Kind.SAFETY:
+        return "a safety rule is broken"
+    return "the program failed" if failure.kind is Kind.ERROR else "a rule is broken"
+
+
+def _report(outcome: Outcome) -> str:
+    excerpt = quote_calls(outcome)
+    verdict = TestVerdict(
+        name="", points=0, max_points=0, verdict=outcome.verdict, promise="", evidence=outcome.seen,
+        seed=outcome.seed, command="play", virtual_seconds=0, real_seconds=0, failure=outcome.failure,
+        code=format_excerpt(excerpt), excerpt=excerpt,
+    )  # fmt: skip
+    shown, folded = split_fields(verdict)
+    del shown["test"], shown["repeat"]
+    folded = {"details": folded.get("details", ""), "state": summarize_state(outcome)}
+    return render_fields(
+        verdict, shown, {name: text for name, text in folded.items() if text}, "", _PICTURE_ROWS
+    )
