@@ -1008,7 +1008,7 @@ NAMES: dict[str, str] = {
     "report.figure": """
         BARS=_LEGEND_SPANS PAIR=_COLOR_PAIR SAMPLES=_LEGEND_ROWS figure=render_figure
         finding=render_failure heading=render_heading more=_legend
-        policy=_content_security_policy printed_css=standalone_css sample=_legend_item""",
+        policy=content_security_policy printed_css=standalone_css sample=_legend_item""",
     "report.folding": """
         FEW=_MAX_OPEN_IF_PASSED FEWEST=_MIN_OPEN LEAST=_MIN_SCORE OPEN=MAX_OPEN
         TELLING=_STRICT_MIN_SCORE THINGS=_NOUNS alone=single_gaps folded=fold_label

@@ -1,19 +1,19 @@
 """The stage: the one renderer of recordings, as JavaScript modules and a style sheet.
 
-viewer.js     `showRecording`, the entry point for a finished recording
-player.js     `playGame`, the entry point for a game whose moves a `Host` replays
-types.js      the recording's format, and the `Host`
-screen.js     the layout, and the clock that drives its parts
-reel.js       a recording, indexed by time
-history.js    the moves, and how a new one continues from any moment
-actors.js     the nodes, with their buttons and links
-packets.js    the traveling messages
-tables.js     the rows of state, such as Raft's logs
-timeline.js   the slider, with a mark for each move
+viewer.js        `showRecording`, the entry point for a finished recording
+player.js        `Player`, the entry point for a game whose moves a `Host` replays
+types.js         the recording's format, and the `Host`
+reel.js          a recording, indexed by time
+playhead.js      the moment on the stage, and its animation
+history.js       how a new move continues from any moment
+screen.js        the layout, the controls of time and the selection
+scene.js         the picture of one moment, from actors.js, packets.js and tables.js
+timeline.js      the slider, with a mark for each move
+inspector.js     the selected node's fields and timers, or the selected message
 message_list.js  the folded list of messages and prints
-inspector.js  the selected node's fields and timers, or the selected message
-goals.js      the suggestions and challenges
-html.js       the helpers that build elements
+goals.js         the suggestions and challenges
+toolbar.js       the options, Reset, Save, Share and the notices
+html.js          the helpers that build elements
 
 A notebook and a shared file cannot fetch modules, so `script` joins them. For that, every top-level
 name must be unique, and each import must be one line that renames nothing.

@@ -1,0 +1,34 @@
+// The slider through a game's time, with a mark for each move.
+/** @import { Reel } from "./reel.js" */
+import { formatTime, make, makeButton, setAttributes } from "./html.js";
+
+const GROWTH = 5e6; // microseconds by which a live game's timeline grows, so that its marks rarely shift
+
+export class Timeline {
+  /** @param {(time: number) => void} seek */
+  constructor(seek) {
+    this.seek = seek;
+    this.slider = setAttributes(make("input"), { type: "range", "aria-label": "Time", title: "Arrow keys step through the events, and with Shift through the moves." });
+    this.slider.oninput = () => seek(this.slider.valueAsNumber);
+    this.marks = make("div", "play-marks");
+    this.element = make("div", "play-timeline", this.marks, this.slider);
+    /** @type {{reel?: Reel, max?: number}} */
+    this.drawn = {};
+  }
+
+  /** @type {(reel: Reel, time: number, horizon: number, canGrow: boolean) => void} */
+  draw(reel, time, horizon, canGrow) {
+    const min = reel.recording.begin, max = canGrow ? GROWTH * (Math.floor(horizon / GROWTH) + 1) : Math.max(horizon, min + 1);
+    /** @type {(when: number) => string} */
+    const percent = (when) => `${100 * (when - min) / (max - min)}%`;
+    setAttributes(this.slider, { min, max, "aria-valuetext": formatTime(time) }).valueAsNumber = Math.round(time);
+    this.element.style.cssText = `--now: ${percent(time)}; --seen: ${percent(horizon)}`;
+    if (this.drawn.reel === reel && this.drawn.max === max) return;
+    this.drawn = { reel, max };
+    this.marks.replaceChildren(...reel.marks.map((mark, n) => {
+      const button = makeButton("", () => this.seek(mark.end), "play-mark"), title = `Move ${n + 1}: ${mark.text}`;
+      button.style.left = percent(mark.begin);
+      return setAttributes(button, { title, "aria-label": title, tabindex: -1 });
+    }));
+  }
+}

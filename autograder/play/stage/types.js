@@ -1,0 +1,76 @@
+// The data that the stage reads. recording.py, picture.py and inspection.py describe the fields. Times are in microseconds.
+
+/** @typedef {(string | number | null)[]} Move */
+/** @typedef {Record<string, number | boolean>} Options */
+/** @template T @typedef {[number, T | null][]} Track */
+/** @typedef {{text: string, look?: string, note?: string, column?: number, span?: number, title?: string}} Chip */
+/** @typedef {{name: string, default: string}} Field */
+/** @typedef {{label: string, move: string, enabled?: boolean, fields?: Field[], takes_id?: boolean, arguments?: string[], is_extra?: boolean}} Button */
+/**
+ * @typedef {{id: string, status: string, place: {x: number, y: number, side: string}, chips?: Chip[], buttons?: Button[],
+ *   look?: string, note?: string, address?: string, links?: string[], cut?: string[]}} Actor
+ */
+/** @typedef {{table: string, label: string, chips?: Chip[], look?: string}} Row */
+/** @typedef {{text: string, detail: string, kind?: string}} Label */
+/** @typedef {{begin: number, end: number, text: string}} Mark */
+/** @typedef {{id: string, title: string, text: string, hint: string, options: Options, can_show: boolean, reached: number | null}} Goal */
+/** @typedef {{name: string, choices: [number | boolean, string][]}} Option */
+/**
+ * @typedef {object} Recording
+ * @property {string} lab
+ * @property {string} title
+ * @property {number} seed
+ * @property {Options} options
+ * @property {Move[]} moves
+ * @property {string} notice
+ * @property {Option[]} offered
+ * @property {string} legend
+ * @property {{idle: number, routine: number}} pace
+ * @property {number} height
+ * @property {number} latency
+ * @property {number} begin
+ * @property {number} end
+ * @property {Mark[]} marks
+ * @property {Track<Actor>[]} actors
+ * @property {Track<Row>[]} rows
+ * @property {Label[]} labels
+ * @property {[string, string, string, number, number, number | null, boolean, boolean, number[]][]} flights
+ * @property {[number, string, string][]} narration
+ * @property {[number, string, string][]} prints
+ * @property {Goal[]} goals
+ * @property {{kind: string, headline: string, report: string} | null} stop
+ */
+/**
+ * @typedef {{number: number, src: string, dest: string, type: string, label: Label, sent: number, ended: number | null,
+ *   isLost: boolean, isRoutine: boolean, holds: number[]}} Flight
+ */
+/** @typedef {{fields: [string, Track<string>][], timers: [string, Track<number>][], notice: string}} Inspection */
+/** @typedef {{name: string, text: string}} GameFile */
+
+/**
+ * @typedef {object} Game Everything that a front end stores.
+ * @property {number} seed
+ * @property {Options} options
+ * @property {Move[]} moves
+ * @property {number} time The moment on the stage.
+ * @property {number} horizon The latest moment that the player has seen, where the timeline ends.
+ */
+/**
+ * @typedef {{lab: string, seed: number, options: Options, moves: Move[], until: number,
+ *   wants: "recording" | "demonstration" | "fields" | "test" | "page", subject: string}} Question A `Request` of replay.py.
+ */
+/**
+ * @typedef {object} Host The front end around a playable stage.
+ * @property {string} lab
+ * @property {(question: Question) => Promise<any>} ask Resolve to the result of `answer` in replay.py, or reject with an
+ *   `Error` for the player to read. The stage asks one question at a time.
+ * @property {() => void} stop Make the current `ask` reject.
+ * @property {(file: GameFile, kind: "test" | "page") => Promise<string>} deliver Give a file to the player, and resolve to a notice.
+ * @property {(game: Game) => void} store Keep the game for the next visit.
+ * @property {() => boolean} isStub Return whether the lab's files are untouched, so that Python need not run.
+ * @property {(goal: string) => Promise<Recording | undefined>} example Resolve to a recording of our solution. "" is no goal.
+ * @property {string} [howToStart] The steps that the game needs, in a sentence for a student who sees that recording.
+ * @property {(element: HTMLElement) => void} [addLinks] Turn the locations in a report or a timer's name into links.
+ */
+
+export {};
