@@ -8,8 +8,8 @@ from autograder.checkers import MAYBE
 from autograder.checkers.labels import format_value
 from autograder.play.picture import Button, Chip, Row, color, latest
 from autograder.suites.kv.harness import start
-from autograder.suites.support.games import StoreGame
 from autograder.suites.support.requests import MISMATCH
+from autograder.suites.support.store_game import StoreGame
 from autograder.suites.support.wire import Wire
 
 
