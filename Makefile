@@ -108,8 +108,8 @@ stubs: ## Check that labs/ is up to date with solutions/
 	@echo '== stubs'
 	@$(PY) -m autograder stubs --check
 
-snapshots: environment ## Regenerate the snapshot files of wording tests; review their diff
-	@$(PY) -m pytest tests -m snapshot --snapshot-update
+snapshots: environment ## Regenerate the snapshots of wording and the recorded games, or those of ARGS=TEST_FILE
+	@$(PY) -m pytest $(or $(ARGS),tests) -m snapshot --snapshot-update
 
 prices: ## Regenerate the scores of common mistakes, optionally in one LAB; review their diff
 	$(call install,grader)

@@ -17,6 +17,7 @@ inspection.py   one node's fields and timers over time
 failure.py      the report of a run that has failed
 saved_test.py   the moves as a pytest test
 shared_page.py  a recording as one HTML file, without anything that reveals the code
+examples.py     the stored recordings of our solutions
 stage/          the renderer that the workspace, the notebook, the book and that file all use
 
 A game draws from messages and the lab's interfaces, so it looks right for any design. Drawing must
