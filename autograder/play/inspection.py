@@ -32,7 +32,11 @@ def inspect_node(states: States, node: str) -> Inspection:
     def versions(field: Field) -> list[tuple[int, str | None]]:
         return [(states.steps[each.step].begin, each.text) for each in field.versions]
 
-    fields = [(field.path, versions(field)) for owner in owners for field in _values(owner)]
+    values = [field for owner in owners for field in _values(owner)]
+    # A Raft runs inside the suite's server, and its author knows `_log` better than `raft._log`.
+    parts = {field.path.partition(".")[0] + "." for field in values}
+    prefix = parts.pop() if len(parts) == 1 else ""
+    fields = [(field.path.removeprefix(prefix), versions(field)) for field in values]
     timers = [
         (name, [(time, _first_due(text)) for time, text in versions(timer)])
         for section in sections

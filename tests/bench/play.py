@@ -18,10 +18,12 @@ MOVES = [
     WAIT, ("submit", "n3", "x"), ("crash", "n1"), WAIT, ("submit", "n3", "y"),
     ("restart", "n1"), WAIT, ("crash", "n2"), WAIT, ("restart", "n2"),
 ] * 3  # fmt: skip
+SECONDS = MOVES.count(WAIT)
+AHEAD = 2.2  # seconds that the stage has recorded beyond a move, which the bare replay leaves out
 
 
 async def bare_game(cluster):
-    """Make the moves and read the servers' status, without a picture."""
+    """Make the moves and read the servers' status, without a recording."""
     group = await raft.start(cluster, 3)
     for name, *arguments in MOVES:
         if name == "wait":
@@ -40,14 +42,14 @@ def _bare():
     return time.process_time() - began
 
 
-def _with_picture():
+def _recorded():
     began = time.process_time()
-    recording = record(Request("raft", MOVES), SOLUTIONS)
+    recording = record(Request("raft", MOVES, until=SECONDS + AHEAD), SOLUTIONS)
     assert msgspec.json.encode(recording).count(b"done") >= 12, "six commands on two servers"
     return time.process_time() - began
 
 
 def measure(quick: bool) -> list[Row]:
-    _bare(), _with_picture()  # imports and compiles everything
-    drawn, bare = interleave(1 if quick else 9, _with_picture, _bare)
-    return [Row("move 30 of Raft with its picture, CPU time", ratio(drawn, bare), "x", at_most(2))]
+    _bare(), _recorded()  # imports and compiles everything
+    drawn, bare = interleave(1 if quick else 9, _recorded, _bare)
+    return [Row("move 30 of Raft with its recording, CPU time", ratio(drawn, bare), "x", at_most(2))]

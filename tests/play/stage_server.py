@@ -34,7 +34,8 @@ player.refresh();
 
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
-        head = '<meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>Stage</title>'
+        head = '<meta charset="utf-8"><meta name="viewport" content="width=device-width">'
+        head += "<title>Stage</title>"
         style = f"<style>:root {{ color-scheme: light dark }} body {{ margin: 0 }} {stage.style()}</style>"
         script = f'<script type="module">{stage.script("player")}{HOST}</script>'
         page = f'<!doctype html><html lang="en">{head}{style}<main aria-busy="true"></main>{script}'

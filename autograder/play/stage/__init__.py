@@ -6,6 +6,7 @@ types.js         the recording's format, and the `Host`
 reel.js          a recording, indexed by time
 playhead.js      the moment on the stage, and its animation
 history.js       how a new move continues from any moment
+questions.js     the queue of questions to the host
 screen.js        the layout, the controls of time and the selection
 scene.js         the picture of one moment, from actors.js, packets.js and tables.js
 timeline.js      the slider, with a mark for each move

@@ -3,6 +3,7 @@
 import { looks, make, makeButton, makeChip, makeSvg, setAttributes, setChildren, setEnabled, setText } from "./html.js";
 
 /** @typedef {{select: (id: string) => void, move: (move: Move) => void}} ActorActions */
+/** @typedef {"playing" | "stopped" | "watching"} Mode Whether the player can make moves, can only select actors, or neither. */
 
 // The elements of one actor. They are reused, so that the focus and typed text survive a change.
 class ActorView {
@@ -25,17 +26,18 @@ class ActorView {
     this.offered = [];
   }
 
-  /** @type {(actor: Actor, isSelected: boolean, canMove: boolean) => void} */
-  draw({ place, status, note = "", chips = [], buttons = [], look }, isSelected, canMove) {
+  /** @type {(actor: Actor, isSelected: boolean, mode: Mode) => void} */
+  draw({ place, status, note = "", chips = [], buttons = [], look }, isSelected, mode) {
     this.element.className = `play-actor is-${place.side} ${place.y > 50 ? "is-low" : ""} ${looks(look)} ${isSelected ? "is-selected" : ""}`;
     this.element.style.cssText = `--x: ${place.x}%; --y: ${place.y}%`;
     setAttributes(this.disc, { "aria-label": [this.id, note, status].filter(Boolean).join(", "), "aria-pressed": isSelected });
+    this.disc.disabled = mode === "watching";
     setText(this.note, note);
     setText(this.status, status);
     this.status.title = status;
     this.chips.replaceChildren(...chips.map(makeChip));
     this.offered = buttons;
-    const controls = buttons.flatMap((button, n) => [...(button.fields ?? []).map((field) => this.drawField(field)), this.drawButton(button, n, canMove)]);
+    const controls = buttons.flatMap((button, n) => [...(button.fields ?? []).map((field) => this.drawField(field)), this.drawButton(button, n, mode === "playing")]);
     setChildren(this.controls, [...new Set(controls)]);
   }
 
@@ -86,15 +88,15 @@ export class Actors {
     this.drawn = [];
   }
 
-  /** @type {(actors: Actor[], selected: string, canMove: boolean) => void} */
-  draw(actors, selected, canMove) {
-    const inputs = [...actors, selected, canMove];
+  /** @type {(actors: Actor[], selected: string, mode: Mode) => void} */
+  draw(actors, selected, mode) {
+    const inputs = [...actors, selected, mode];
     if (inputs.length === this.drawn.length && inputs.every((each, n) => each === this.drawn[n])) return;
     this.drawn = inputs;
     setChildren(this.element, actors.map((actor) => {
       const view = this.views.get(actor.id) ?? new ActorView(actor.id, this.actions);
       this.views.set(actor.id, view);
-      view.draw(actor, actor.id === selected, canMove);
+      view.draw(actor, actor.id === selected, mode);
       return view.element;
     }));
     this.links.replaceChildren(...actors.flatMap(({ place, links = [], cut = [] }) => (

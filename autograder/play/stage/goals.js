@@ -19,6 +19,7 @@ export class Goals {
     this.show = makeButton("Show me", () => this.goal && actions.show(this.goal.id));
     const task = make("div", "play-bar play-task", this.text, this.setUp, this.hintButton, this.show);
     this.element = setAttributes(make("div", "play-goals", this.list, task, this.hint), { role: "group", "aria-label": "Things to try" });
+    this.element.hidden = true;
     this.showHint(false);
   }
 
@@ -50,7 +51,7 @@ export class Goals {
       setText(title, isReached(each) ? `✓ ${each.title}` : each.title);
       return setAttributes(title, { class: `play-button play-goal${isReached(each) ? " is-reached" : ""}`, "aria-pressed": each === goal });
     }));
-    this.element.classList.toggle("is-empty", !goal);
+    this.element.hidden = !goal;
     if (!goal) return;
     const missing = recording.offered.filter(({ name }) => name in goal.options && goal.options[name] !== recording.options[name]);
     const labels = missing.map(({ name, choices }) => choices.find(([value]) => value === goal.options[name])?.[1].toLowerCase());

@@ -22,8 +22,14 @@ export function movesUntil({ moves, marks, begin }, time) {
   return [...moves.slice(0, last + 1), ...(wait > 0 ? [["wait", wait / 1e6]] : [])];
 }
 
+/** @type {(move: Move) => boolean} */
+const isAction = ([name]) => name !== "wait" && name !== "next_message";
+
+/** @type {(moves: Move[]) => number} */
+export const countMoves = (moves) => moves.filter(isAction).length;
+
 /** @type {(moves: Move[]) => Move[]} */
-export const withoutLastMove = (moves) => moves.slice(0, Math.max(0, moves.findLastIndex(([name]) => name !== "wait")));
+export const withoutLastMove = (moves) => moves.slice(0, Math.max(0, moves.findLastIndex(isAction)));
 
 /**
  * Return the move that drops, holds or releases a message. It names the route and the type, which survive an edit of the code.

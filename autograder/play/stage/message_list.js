@@ -32,12 +32,14 @@ export class MessageList {
     this.lastMove = make("b");
     this.lines = setAttributes(make("div", "play-lines"), { role: "group", "aria-label": "Messages", tabindex: 0 });
     this.element = make("details", "play-log", make("summary", "", this.title, this.lastMove), this.lines);
+    this.element.hidden = true;
     this.element.ontoggle = redraw;
     this.drawn = "";
   }
 
   /** @type {(reel: Reel, time: number, isLive: boolean) => void} */
   draw(reel, time, isLive) {
+    this.element.hidden = false;
     const made = countUntil(reel.marks, time, (mark) => mark.begin);
     setText(this.title, isLive ? "Messages and prints" : "Messages");
     setText(this.lastMove, made ? `Move ${made}: ${reel.marks[made - 1].text}` : "No move yet");

@@ -1,15 +1,17 @@
 // The entry point for a playable game. It keeps the moves, and asks its host for a new recording after each change.
 /** @import { Game, Host, Move, Options, Question, Recording } from "./types.js" */
 import { Goals } from "./goals.js";
-import { isGame, movesUntil, newGame, withoutLastMove } from "./history.js";
-import { make, prefersStillness, setAttributes, setText } from "./html.js";
+import { countMoves, isGame, movesUntil, newGame, withoutLastMove } from "./history.js";
+import { make, prefersStillness, setText } from "./html.js";
+import { Questions } from "./questions.js";
 import { Screen } from "./screen.js";
 import { Notice, Toolbar } from "./toolbar.js";
 
-const AHEAD = 2.2e6; // microseconds that are recorded beyond the moment on the stage, after a move
-const RESERVE = 6e6; // the least that is recorded ahead while time runs
-const SLOW_MS = 2_000; // after which a replay gets a Stop button
+const AHEAD = 2.2e6; // microseconds that are recorded beyond the moment on the stage; tests/bench/play.py has the same
+const RESERVE_SECONDS = 3; // of real time; while time runs, a longer recording is requested when this much is left
 const STORE_MS = 500;
+
+/** @typedef {{showsLastMove?: boolean, goal?: string}} How The moment to show, or a goal whose demonstration replaces the moves. */
 
 export class Player {
   /**
@@ -19,43 +21,46 @@ export class Player {
    * @param {unknown} stored The last game that the host has stored, if any.
    */
   constructor(container, host, stored) {
+    this.container = container;
     this.host = host;
     this.game = isGame(stored) ? stored : newGame();
-    this.latest = 0; // numbers the versions of the moves and the code; only answers about the latest one are shown
-    /** @type {Recording | undefined} The recording of that version, once it has arrived. */
+    /** @type {Recording | undefined} The recording of that game on the current code, once it has arrived. */
     this.recording = undefined;
-    /** @type {Promise<unknown>} The last of the questions, which the host gets one at a time. */
-    this.queue = Promise.resolve();
-    /** @type {Promise<void>} The first recording of the latest version. */
+    /** @type {Promise<void>} Resolves at that time. */
     this.loading = Promise.resolve();
     this.isExtending = false;
-    /** @type {{recording?: Recording, address?: string}} */
+    /** @type {{recording?: Recording, address?: string, version?: number}} */
     this.inspected = {};
+    this.stored = JSON.stringify(this.game);
     this.storeTimer = 0;
-    this.notice = new Notice();
+    this.questions = new Questions(host, { onSlow: (isSlow) => this.offerStop(isSlow), onError: (error) => this.fail(error) });
+    this.notice = new Notice(); // about the last change
+    this.remark = new Notice(); // about the current moment
     this.label = make("div", "play-label");
-    this.toolbar = new Toolbar({ restart: (changes) => this.restart(changes), save: () => this.saveTest(), share: () => this.share() });
+    this.toolbar = new Toolbar({ restart: (changes) => this.restart(changes), save: () => this.deliver("test"), share: () => this.share() });
     this.goals = new Goals({ show: (id) => this.demonstrate(id), setUp: (options) => this.restart({ options }), redraw: () => this.screen.draw() });
     /** @type {Screen} */
     this.screen = new Screen({
       move: (move) => this.move(move),
       extend: (time) => this.extend(time),
-      onDraw: () => this.screen && this.onDraw(),
-      notify: (text) => this.notice.show(text),
+      onDraw: () => this.onDraw(),
+      remark: (text) => this.remark.show(text, {}, `at ${this.playhead.time}`),
       addLinks: (report) => host.addLinks?.(report),
     });
     this.playhead = this.screen.playhead;
     this.screen.element.prepend(this.label, this.toolbar.element);
-    this.screen.night.after(this.notice.element);
+    this.screen.night.after(this.notice.element, this.remark.element);
     this.screen.report.after(this.goals.element);
     container.replaceChildren(this.screen.element);
+    this.toolbar.draw(this.game, []);
+    this.screen.draw();
   }
 
   // ---- for the host ----
 
   /** Replay the game on the current code. Resolve when it is shown. */
   refresh() {
-    if (this.host.isStub()) return this.showExample(this.goals.chosen, "");
+    if (this.host.isStub()) return this.showExample("");
     const { time, horizon } = this.game, { stop, end } = this.recording ?? {};
     // After a fix, a game that had failed goes on to the moves that it did not reach.
     return this.load({ ...this.game, time: stop && time >= (end ?? 0) ? horizon : time });
@@ -73,7 +78,7 @@ export class Player {
   /** Stop time. Resolve when the host has no question to answer. */
   async pause() {
     this.playhead.pause();
-    await this.queue;
+    await this.questions.idle;
   }
 
   async share() {
@@ -85,117 +90,119 @@ export class Player {
   /** @param {Move} move */
   move(move) {
     if (this.playhead.glide) this.playhead.pause();
-    const { recording, game } = this, { time } = this.playhead;
-    const moves = [...(recording ? movesUntil(recording, time) : game.moves), move], later = this.laterMoves();
-    this.change({ ...game, moves, time, horizon: time }, later ? `This move has replaced ${later}.` : "", { showsLastMove: true });
+    const { recording, game } = this, { time } = this.playhead, later = this.laterMoves();
+    const moves = [...(recording ? movesUntil(recording, time) : game.moves), move];
+    this.notice.show("");
+    this.change({ ...game, moves, time, horizon: time }, later && `This move has replaced ${later}.`, { showsLastMove: true });
   }
 
   laterMoves() {
-    const count = this.recording ? this.playhead.reel?.marks.filter((mark) => mark.begin > this.playhead.time).length : 0;
+    const { recording } = this, count = recording ? countMoves(recording.moves) - countMoves(movesUntil(recording, this.playhead.time)) : 0;
     return count ? `${count} later move${count > 1 ? "s" : ""}` : "";
   }
 
   removeLaterMoves() {
-    const { time } = this.playhead, later = this.laterMoves();
-    if (this.recording) this.change({ ...this.game, moves: movesUntil(this.recording, time), horizon: time }, `Removed ${later}.`);
+    const { time } = this.playhead;
+    if (this.recording) this.change({ ...this.game, moves: movesUntil(this.recording, time), horizon: time }, `Removed ${this.laterMoves()}.`);
   }
 
   /** @param {{seed?: number, options?: Options}} changes */
   restart({ seed = this.game.seed, options = {} }) {
-    this.playhead.pause();
-    this.screen.deselect();
-    this.change(newGame(seed, { ...this.game.options, ...options }), this.game.horizon > (this.recording?.begin ?? 0) ? "The game was reset." : "");
+    this.rest();
+    const hasBegun = this.game.moves.length || this.game.horizon > (this.recording?.begin ?? 0);
+    this.change(newGame(seed, { ...this.game.options, ...options }), hasBegun ? "The game was reset." : "");
   }
 
   /** @param {string} goal */
-  async demonstrate(goal) {
-    this.playhead.pause();
+  demonstrate(goal) {
+    this.rest();
     this.goals.choose(goal);
-    if (!this.screen.isLive) return this.showExample(goal, "");
-    await this.change(this.game, this.game.moves.length ? "Show me has replaced your moves." : "", { goal });
+    if (!this.screen.isLive) this.showExample("");
+    else this.change(this.game, countMoves(this.game.moves) ? "Show me replaces your moves." : "", { goal });
+  }
+
+  rest() {
+    this.playhead.pause();
+    this.screen.deselect();
   }
 
   /**
-   * Play another game. If there is a `loss`, say so and offer to undo the change.
-   * @type {(game: Game, loss: string, how?: {showsLastMove?: boolean, goal?: string}) => Promise<void>}
+   * Play another game. If there is a `loss`, say so and offer to undo the change. Otherwise, an earlier offer stays.
+   * @type {(game: Game, loss: string, how?: How) => void}
    */
   change(game, loss, how) {
     const before = this.game;
     const undo = () => {
-      this.playhead.pause();
-      this.change(before, "");
+      this.rest();
+      this.notice.show("");
+      this.load(before);
     };
-    this.notice.show(loss, { Undo: undo }, "undo");
-    return this.load(game, how);
+    if (loss) this.notice.show(loss, { Undo: undo });
+    this.load(game, how);
   }
 
-  // ---- questions ----
+  // ---- recordings ----
 
-  /**
-   * Ask the host about the latest version. Resolve to undefined if that changes meanwhile, or if the host fails.
-   * @type {(question: Partial<Question>) => Promise<any>}
-   */
+  /** @type {(question: Partial<Question>) => Promise<any>} */
   ask(question) {
-    const version = this.latest, { seed, options, moves } = this.game;
-    return (this.queue = this.queue.then(async () => {
-      if (version !== this.latest) return undefined;
-      const isAwaited = () => !this.recording || !this.playhead.isRunning;
-      const slow = setTimeout(() => isAwaited() && this.notice.show("Your code is still running.", { Stop: () => this.host.stop() }, "slow"), SLOW_MS);
-      try {
-        const answer = await this.host.ask({ lab: this.host.lab, seed, options, moves, until: 0, wants: "recording", subject: "", ...question });
-        return version === this.latest ? answer : undefined;
-      } catch (error) {
-        if (version === this.latest) this.fail(/** @type {Error} */ (error));
-        return undefined;
-      } finally {
-        clearTimeout(slow);
-        this.notice.clear("slow");
-      }
-    }));
+    const { seed, options, moves } = this.game;
+    return this.questions.ask({ lab: this.host.lab, seed, options, moves, until: 0, wants: "recording", subject: "", ...question });
+  }
+
+  /** @param {boolean} isSlow */
+  offerStop(isSlow) {
+    if (!isSlow) this.remark.clear("slow");
+    else if (!this.recording || !this.playhead.isRunning) this.remark.show("The replay is taking a while.", { Stop: () => this.host.stop() }, "slow");
   }
 
   /** @param {Error} error */
   fail(error) {
-    const { game } = this, moves = withoutLastMove(game.moves);
+    const { game } = this, shorter = { ...game, moves: withoutLastMove(game.moves), time: 0, horizon: 0 };
     this.playhead.pause();
     /** @type {Record<string, () => void>} */
-    const actions = { "Try again": () => this.change(game, "") };
-    if (game.moves.length) actions["Remove the last move"] = () => this.change({ ...game, moves, time: 0, horizon: 0 }, "", { showsLastMove: true });
-    this.notice.show(`${error.message} Your moves are kept.`, actions, "failed");
+    const actions = { "Try again": () => this.load(game) };
+    if (game.moves.length) actions["Remove the last move"] = () => this.change(shorter, "Removed the last move.", { showsLastMove: true });
+    this.notice.show(`${error.message} Your moves are kept.`, actions, "problem");
   }
 
-  /** @type {(game: Game, how?: {showsLastMove?: boolean, goal?: string}) => Promise<void>} */
-  load(game, { showsLastMove = false, goal = "" } = {}) {
-    const version = this.beginVersion();
+  /** @type {(game: Game, how?: How) => Promise<void>} */
+  load(game, how = {}) {
+    const version = this.beginVersion(), { goal = "" } = how;
     this.game = game;
-    this.host.store(game);
-    this.notice.clear("failed");
-    const until = (game.horizon + AHEAD) / 1e6;
-    return (this.loading = this.ask({ until, wants: goal ? "demonstration" : "recording", subject: goal }).then((/** @type {Recording | undefined} */ recording) => {
-      if (version === this.latest) this.setBusy(false);
-      if (!recording) return undefined;
-      const { seed, options, moves, marks, begin, end, stop, notice } = recording;
-      if (stop?.kind === "stub" && end - begin < recording.latency) return this.showExample(this.goals.chosen, stop.headline, recording);
-      const lastMove = marks.findLast((mark) => mark.text)?.end ?? begin, isDemonstration = goal && !notice;
-      const time = isDemonstration ? begin : showsLastMove ? Math.max(lastMove, game.time) : game.time;
-      this.game = { seed, options, moves, time, horizon: isDemonstration ? end : Math.max(game.horizon, time, lastMove) };
-      this.show(recording);
-      if (notice) this.notice.show(notice);
-      if (isDemonstration && !prefersStillness()) this.playhead.run(end);
-      return undefined;
+    this.store();
+    const question = this.ask({ until: (game.horizon + AHEAD) / 1e6, wants: goal ? "demonstration" : "recording", subject: goal });
+    return (this.loading = question.then(async (recording) => {
+      if (version === this.questions.version) this.setBusy(false);
+      if (recording) await this.receive(recording, how);
     }));
+  }
+
+  /** @type {(recording: Recording, how: How) => Promise<void>} */
+  async receive(recording, { showsLastMove, goal }) {
+    const { seed, options, moves, marks, begin, end, stop, notice } = recording, { game } = this;
+    if (stop?.kind === "stub" && end - begin < recording.latency && !countMoves(moves.slice(0, marks.length))) {
+      return this.showExample(stop.headline, recording);
+    }
+    const lastMove = marks.findLast((mark) => mark.text)?.end ?? begin, isDemonstration = goal && !notice;
+    const time = isDemonstration ? begin : showsLastMove ? Math.max(lastMove, game.time) : game.time;
+    this.game = { seed, options, moves, time, horizon: isDemonstration ? end : Math.max(game.horizon, time, lastMove) };
+    this.show(recording);
+    if (notice) this.notice.show(notice, {}, "problem");
+    if (isDemonstration && !prefersStillness()) this.playhead.run(end);
   }
 
   beginVersion() {
     this.recording = undefined;
+    this.notice.clear("problem");
+    this.remark.show("");
     this.setBusy(true);
-    return ++this.latest;
+    return ++this.questions.version;
   }
 
   /** @param {boolean} isBusy */
   setBusy(isBusy) {
     this.playhead.isWaiting = isBusy;
-    this.screen.element.parentElement?.setAttribute("aria-busy", String(isBusy));
+    this.container.setAttribute("aria-busy", String(isBusy));
   }
 
   /** @param {Recording} recording */
@@ -210,31 +217,27 @@ export class Player {
   async extend(time) {
     await this.loading;
     if (!this.recording || this.recording.stop || this.recording.end >= time) return;
-    const version = this.latest, isAwaited = !this.playhead.isRunning;
-    if (isAwaited) this.screen.element.parentElement?.setAttribute("aria-busy", "true");
+    const { version } = this.questions;
+    if (!this.playhead.isRunning) this.container.setAttribute("aria-busy", "true");
     const recording = await this.ask({ until: (time + AHEAD) / 1e6 });
-    if (version === this.latest) this.setBusy(false);
+    if (version === this.questions.version) this.setBusy(false);
     if (recording) this.show(recording);
   }
 
   /**
    * Show a recording of our solution. If the host has none, show the student's own run, which has stopped at a stub.
-   * @type {(goal: string, reason: string, own?: Recording) => Promise<void>}
+   * @type {(reason: string, own?: Recording) => Promise<void>}
    */
-  async showExample(goal, reason, own) {
-    const version = this.beginVersion(), recording = await this.host.example(goal);
-    if (version !== this.latest) return;
+  async showExample(reason, own) {
+    const version = this.beginVersion(), { host } = this, { chosen } = this.goals;
+    const recording = (await host.example(chosen)) ?? (chosen ? await host.example("") : undefined);
+    if (version !== this.questions.version) return;
     this.setBusy(false);
     if (!recording) return own ? this.show(own) : this.load(this.game);
-    this.label.replaceChildren(make("b", "", "This is a recording of our solution."), ` ${reason} ${this.host.howToStart ?? ""}`);
-    this.playhead.pause();
-    this.screen.deselect();
+    this.label.replaceChildren(make("b", "", "This is a recording of our solution."), ` ${reason} ${host.howToStart ?? ""}`);
+    this.rest();
     this.screen.show(recording, false, recording.begin, recording.end);
     this.run();
-  }
-
-  async saveTest() {
-    await this.deliver("test");
   }
 
   /**
@@ -245,44 +248,38 @@ export class Player {
     this.playhead.pause();
     await this.loading;
     const { recording } = this, { horizon } = this.playhead;
-    // A failed game keeps all its moves, and lasts a little longer than the failure, which the test must repeat.
-    const hasFailed = recording?.stop && horizon >= recording.end, last = hasFailed ? horizon + recording.latency : horizon;
-    const moves = recording ? movesUntil(recording, last) : this.game.moves;
-    const file = await this.ask({ wants, moves });
+    // A failed game lasts a little longer than its failure, which the test must repeat.
+    const last = recording?.stop && horizon >= recording.end ? horizon + recording.latency : horizon;
+    const file = await this.ask({ wants, moves: recording ? movesUntil(recording, last) : this.game.moves });
     if (file) this.notice.show(await this.host.deliver(file, wants));
   }
 
-  // ---- drawing ----
+  // ---- following the stage ----
 
   onDraw() {
-    const { reel, time, horizon, isRunning, rate } = this.playhead, { recording } = this;
+    const { reel, time, horizon } = this.playhead, { recording } = this;
     this.toolbar.element.hidden = Boolean(reel) && !this.screen.isLive;
-    setAttributes(this.goals.element, { "data-ready": Boolean(reel) });
     if (reel) this.goals.draw(reel.recording, time, this.screen.isLive);
     if (!recording) return;
     // A failure can end the recording early, and then the game still has the horizon that a fix returns to.
     this.game = { ...this.game, time, horizon: Math.max(this.game.horizon, horizon) };
-    this.storeSoon();
+    this.storeTimer ||= window.setTimeout(() => this.store(), this.playhead.isRunning ? STORE_MS : 0);
     this.offerRemoval();
     this.inspectSelection(recording);
-    const reserve = Math.max(RESERVE, rate * 6_000);
-    if (isRunning && !this.isExtending && !recording.stop && recording.end < Math.min(time + reserve / 2, this.playhead.pausesAt)) {
-      this.isExtending = true;
-      this.extend(time + reserve).finally(() => (this.isExtending = false));
-    }
+    this.keepAhead(recording);
   }
 
-  storeSoon() {
-    this.storeTimer ||= window.setTimeout(() => {
-      this.storeTimer = 0;
-      this.host.store(this.game);
-    }, this.playhead.isRunning ? STORE_MS : 0);
+  store() {
+    this.storeTimer = 0;
+    if (this.stored !== (this.stored = JSON.stringify(this.game))) this.host.store(this.game);
   }
 
   offerRemoval() {
-    const later = this.playhead.isRunning ? "" : this.laterMoves(), key = `later ${later}`;
-    if (later && this.notice.key !== key) this.notice.show(`A new move here replaces ${later}.`, { "Continue from here": () => this.removeLaterMoves() }, key);
-    else if (!later && this.notice.key.startsWith("later")) this.notice.show("");
+    const { remark, playhead } = this, hasStopped = playhead.time >= (this.recording?.end ?? 0);
+    const later = playhead.isRunning || hasStopped ? "" : this.laterMoves();
+    if (["slow", later || `at ${playhead.time}`].includes(remark.key)) return;
+    if (later) remark.show(`A new move here replaces ${later}.`, { "Continue from here": () => this.removeLaterMoves() }, later);
+    else if (remark.key) remark.show("");
   }
 
   /** @param {Recording} recording */
@@ -290,11 +287,24 @@ export class Player {
     const actor = this.playhead.reel?.actorsAt(this.playhead.time).find(({ id }) => id === this.screen.selection.actor);
     const address = actor?.address ?? actor?.id;
     if (!address || (this.inspected.recording === recording && this.inspected.address === address)) return;
-    if (this.inspected.address !== address) this.screen.inspection = "Reading its fields…";
-    const inspected = (this.inspected = { recording, address });
+    // The fields of a shorter recording of the same version are still true, but no others are.
+    const { version } = this.questions, isSame = this.inspected.address === address && this.inspected.version === version;
+    const inspected = (this.inspected = { recording, address, version });
+    if (!isSame) {
+      this.screen.inspection = "Reading its fields…";
+      this.screen.draw();
+    }
     const inspection = await this.ask({ wants: "fields", subject: address, until: recording.end / 1e6 });
     if (inspected !== this.inspected) return;
     this.screen.inspection = inspection ?? "Its fields are unknown.";
     this.screen.draw();
+  }
+
+  /** @param {Recording} recording */
+  keepAhead({ stop, end, pace }) {
+    const { isRunning, time, speed, pausesAt } = this.playhead, reserve = RESERVE_SECONDS * (speed || pace.idle) * 1e6;
+    if (!isRunning || this.isExtending || stop || end >= Math.min(time + reserve, pausesAt)) return;
+    this.isExtending = true;
+    this.extend(time + 3 * reserve).finally(() => (this.isExtending = false));
   }
 }

@@ -1,4 +1,5 @@
 // The picture of one moment: actors, messages, narration and tables.
+/** @import { Mode } from "./actors.js" */
 /** @import { Reel } from "./reel.js" */
 /** @import { Flight, Move } from "./types.js" */
 import { Actors } from "./actors.js";
@@ -19,7 +20,7 @@ export class Scene {
     const area = make("div", "play-area", wires, this.actors.element, this.packets.element);
     this.stage = make("div", "play-stage", area);
     this.when = make("small");
-    this.words = make("span");
+    this.words = make("span", "", "Starting your code…");
     this.said = make("div", "play-said", this.words, this.when);
     this.legend = make("div", "play-legend");
     this.elements = [this.stage, this.said, this.tables.element, this.legend];
@@ -31,12 +32,12 @@ export class Scene {
 
   /**
    * Draw a moment. `opening` is the narration until something happens.
-   * @type {(reel: Reel, time: number, rate: number, selection: Selection, canMove: boolean, opening: string) => void}
+   * @type {(reel: Reel, time: number, rate: number, selection: Selection, mode: Mode, opening: string) => void}
    */
-  draw(reel, time, rate, selection, canMove, opening) {
+  draw(reel, time, rate, selection, mode, opening) {
     const { stop, end, height, legend } = reel.recording, actors = reel.actorsAt(time);
     this.stage.style.setProperty("--height", `${height}px`);
-    this.actors.draw(actors, selection.actor, canMove);
+    this.actors.draw(actors, selection.actor, mode);
     this.packets.draw(reel, time, rate, actors, selection.message);
     this.tables.draw(reel.rowsAt(time));
     setText(this.legend, legend);

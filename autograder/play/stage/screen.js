@@ -18,7 +18,7 @@ const NOTHING = { actor: "", message: -1 };
  * @property {(move: Move) => void} move
  * @property {(time: number) => Promise<void>} extend Resolve when the recording reaches a time, or cannot.
  * @property {() => void} onDraw
- * @property {(text: string) => void} notify
+ * @property {(text: string) => void} remark Say something about the current moment.
  * @property {(report: HTMLElement) => void} addLinks
  */
 
@@ -32,6 +32,8 @@ export class Screen {
     this.selection = NOTHING;
     /** @type {Inspection | string} The selected node's state, or a sentence in its place. */
     this.inspection = "";
+    /** @type {Promise<unknown>} */
+    this.lastAction = Promise.resolve();
     this.scene = new Scene({
       selectActor: (actor) => this.select(actor === this.selection.actor ? NOTHING : { ...NOTHING, actor }),
       selectMessage: ({ number }) => {
@@ -39,15 +41,15 @@ export class Screen {
         this.playhead.pause();
         this.select({ ...NOTHING, message: number });
       },
-      move: (move) => owner?.move(move),
+      move: (move) => this.inTurn(() => owner?.move(move)),
       redraw: () => this.draw(),
     });
     this.inspector = new Inspector({ close: () => this.deselect(), moveMessage: (verb) => this.moveMessage(verb) });
     this.list = new MessageList(() => this.draw());
     this.timeline = new Timeline((time) => this.playhead.seek(Math.min(time, this.playhead.horizon)));
     this.runButton = makeButton("Run", () => this.toggle(), "play-button play-run");
-    this.next = makeButton("Next event", () => this.nextEvent());
-    this.second = makeButton("+1 s", () => this.skip(1e6));
+    this.next = makeButton("Next event", () => this.inTurn(() => this.nextEvent()));
+    this.second = makeButton("+1 s", () => this.inTurn(() => this.nextSecond()));
     this.clock = make("span", "play-clock");
     const controls = make("div", "play-controls", this.runButton, this.next, this.second, this.speedMenu(), this.timeline.element, this.clock);
     this.night = setAttributes(make("div", "play-night", controls, ...this.scene.elements), { tabindex: -1 });
@@ -56,7 +58,6 @@ export class Screen {
     this.reported = undefined;
     this.element = make("div", "play tex2jax_ignore mathjax_ignore", this.night, this.inspector.element, this.report, this.list.element);
     setAttributes(this.element, { "data-lm-suppress-shortcuts": true }).onkeydown = (event) => this.onKey(event); // JupyterLab would take the keys
-    this.draw();
   }
 
   speedMenu() {
@@ -86,22 +87,39 @@ export class Screen {
     else this.run();
   }
 
-  async nextEvent() {
-    const { playhead } = this;
-    playhead.pause();
-    const { time } = playhead, isNear = () => (playhead.reel?.nextStop(time) ?? Infinity) < (playhead.reel?.recording.end ?? 0);
-    if (this.isLive && !isNear()) await this.owner?.extend(time + LOOK_AHEAD);
-    if (!playhead.reel || playhead.time !== time || playhead.isWaiting) return; // the player has done something else meanwhile
-    const { stop, end } = playhead.reel.recording, next = playhead.reel.nextStop(time) ?? (stop?.kind === "limit" && this.isLive ? undefined : stop || !this.isLive ? end : undefined);
-    if (next !== undefined) playhead.glideTo(next);
-    else if (end > time) this.owner?.notify(`Nothing new happens in the next ${Math.round((end - time) / 1e6)} s unless you make a move.`);
+  /**
+   * Perform an action after the earlier ones, which may be waiting for a recording, so that quick clicks keep their order.
+   * @param {() => unknown} action
+   */
+  inTurn(action) {
+    this.lastAction = this.lastAction.then(action);
   }
 
-  /** @param {number} micros */
-  async skip(micros) {
-    this.playhead.pause();
-    if (this.isLive) await this.owner?.extend(this.playhead.time + micros);
-    this.playhead.seek(this.playhead.time + micros);
+  /**
+   * Pause, and have the recording extended by `needed` microseconds. Resolve to false if the player goes elsewhere meanwhile.
+   * @param {(reel: Reel, time: number) => number} needed
+   */
+  async prepare(needed) {
+    const { playhead } = this;
+    playhead.pause();
+    await this.owner?.extend(0); // the recording of the last move
+    const { reel, time } = playhead;
+    if (reel && this.isLive) await this.owner?.extend(time + needed(reel, time));
+    return playhead.time === time && !playhead.isWaiting && !playhead.isRunning;
+  }
+
+  async nextEvent() {
+    const isReady = await this.prepare((reel, time) => ((reel.nextStop(time) ?? Infinity) < reel.recording.end ? 0 : LOOK_AHEAD));
+    const { reel, time } = this.playhead;
+    if (!isReady || !reel) return;
+    const { stop, end } = reel.recording, endsWithEvent = !this.isLive || (stop && stop.kind !== "limit");
+    const next = reel.nextStop(time) ?? (endsWithEvent ? end : undefined);
+    if (next !== undefined) this.playhead.glideTo(next);
+    else if (end > time) this.owner?.remark(`Nothing new happens in the next ${Math.round((end - time) / 1e6)} s unless you make a move.`);
+  }
+
+  async nextSecond() {
+    if (await this.prepare(() => 1e6)) this.playhead.seek(this.playhead.time + 1e6);
   }
 
   /** @param {Selection} selection */
@@ -137,7 +155,7 @@ export class Screen {
     /** @type {Record<string, (() => void) | undefined>} */
     const keys = {
       ArrowLeft: () => playhead.seek(event.shiftKey ? ends.findLast((end) => end < time) ?? begin : reel.previousStop(time)),
-      ArrowRight: () => (event.shiftKey ? playhead.seek(ends.find((end) => end > time) ?? horizon) : this.nextEvent()),
+      ArrowRight: () => (event.shiftKey ? playhead.seek(ends.find((end) => end > time) ?? horizon) : this.inTurn(() => this.nextEvent())),
       Home: () => playhead.seek(begin),
       End: () => playhead.seek(horizon),
       " ": target.matches("button, summary") ? undefined : () => this.toggle(),
@@ -164,7 +182,8 @@ export class Screen {
     if (reel) {
       const hadFocus = this.night.contains(document.activeElement);
       const opening = isRunning ? "" : `Time is paused. Press Run or Next event${this.isLive ? ", or make a move" : ""}.`;
-      this.scene.draw(reel, time, rate, this.selection, this.isLive && canGoOn, opening);
+      const mode = !this.isLive ? "watching" : canGoOn ? "playing" : "stopped";
+      this.scene.draw(reel, time, rate, this.selection, mode, opening);
       this.timeline.draw(reel, time, horizon, this.isLive);
       this.list.draw(reel, time, this.isLive);
       if (hadFocus && !this.night.contains(document.activeElement)) this.night.focus({ preventScroll: true }); // its message has arrived

@@ -70,7 +70,7 @@
  * @property {() => boolean} isStub Return whether the lab's files are untouched, so that Python need not run.
  * @property {(goal: string) => Promise<Recording | undefined>} example Resolve to a recording of our solution. "" is no goal.
  * @property {string} [howToStart] The steps that the game needs, in a sentence for a student who sees that recording.
- * @property {(element: HTMLElement) => void} [addLinks] Turn the locations in a report or a timer's name into links.
+ * @property {(element: HTMLElement) => void} [addLinks] Turn the locations in a failure's report into links.
  */
 
 export {};
