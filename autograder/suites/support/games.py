@@ -25,6 +25,11 @@ class GroupGame(Game):
         super().__init__(cluster)
         self._isolated: dict[str, ExitStack] = {}
 
+    @property
+    def isolated(self) -> frozenset[str]:
+        """The servers that are cut off from the others."""
+        return frozenset(self._isolated)
+
     async def crash(self, server: str) -> None:
         """Crash a server. It keeps only its disk."""
         if self.cluster.members[server].running:

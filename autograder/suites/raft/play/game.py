@@ -1,144 +1,210 @@
-"""The game of the `raft` lab."""
+"""The moves and the picture of the Raft game."""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, suppress
+from pathlib import Path
 
-from autograder.play.goals import Goal
-from autograder.play.picture import Actor, Button, Chip, Field, Label, Row, color, ring
+from autograder.play.picture import Actor, Button, Field, Label, Row, ring
 from autograder.play.recording import Option, Pace
-from autograder.sanitize import line
-from autograder.suites.raft.diagram.history import GroupHistory, LogEntry
-from autograder.suites.raft.diagram.inference import TraceReader
-from autograder.suites.raft.group import ServerStatus, start
-from autograder.suites.raft.play.labels import label_of
-from autograder.suites.raft.wire import Appended, AppendEntries, Entry, RequestVote
+from autograder.suites.raft.group import RAFT, Group
+from autograder.suites.raft.play.challenges import GOALS, SNAPSHOT_EVERY
+from autograder.suites.raft.play.labels import chips_of, label_of
+from autograder.suites.raft.play.logs import LogEntry
+from autograder.suites.raft.play.narrator import Narrator
+from autograder.suites.raft.play.observer import Observer, Status
+from autograder.suites.raft.play.referee import Referee
+from autograder.suites.raft.play.safety import AppliedCommands
+from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT, MAX_HEARTBEAT_GAP
+from autograder.suites.raft.wire import RequestVote
 from autograder.suites.support.games import GroupGame, letter
-from autograder.testing import Event, Member, Message, SessionLost
+from autograder.testing import Member, Message, SessionLost
 
-_LEADER_POLL = 0.2  # seconds; a leader may step down without sending a message
+_SERVER = f"{Path(__file__).parents[1]}/apps/game_member.py:Server"
+_SHORTEST_SKIP = 20_000  # microseconds; a ticker may poll its deadline much more often
+_TIME_OUT_GAP = 0.02  # seconds between a server's time-outs, or they would look like a livelock
+_STEP = 0.0001  # seconds for a server to handle a timer
 
 
 class Game(GroupGame):
-    """Three servers, `n1` to `n3`, that run your Raft."""
+    """The servers `n1`, `n2` and so on, which run your Raft.
 
-    MOVES = "submit", "crash", "restart", "isolate", "heal"
-    EXAMPLE = ("wait", 1), ("submit", "n3", "a"), ("wait", 1), ("crash", "n3"), ("wait", 1)
-    OPTIONS = (Option("servers", ((3, "3 servers"), (5, "5 servers"))),)
-    GOALS = (
-        Goal(
-            "failover",
-            "Failover",
-            "Crash or isolate the leader, and watch another server take over.",
-        ),
-        Goal(
-            "commit",
-            "Commit",
-            "Submit a command, and follow it until it is applied.",
-            "Only the leader accepts one.",
-        ),
+    `start` has two options. `servers` is 3 or 5. With `snapshots=True`, each server's state machine
+    takes a snapshot after every third command.
+    """
+
+    MOVES = "submit", "crash", "restart", "isolate", "heal", "time_out"
+    OPTIONS = (
+        Option("servers", ((3, "3 servers"), (5, "5 servers"))),
+        Option("snapshots", ((False, "no snapshots"), (True, "snapshots"))),
     )
-    LEGEND = "An entry shows its term and command (∅: none). It is dashed until it is applied."
+    GOALS = GOALS
+    EXAMPLE = (
+        ("wait", 0.5), ("submit", "n3", "a"), ("wait", 0.25), ("crash", "n3"), ("wait", 0.65),
+        ("submit", "n1", "b"), ("wait", 0.2), ("restart", "n3"), ("wait", 0.3),
+    )  # fmt: skip
+    LEGEND = (
+        "An entry shows its term and command (∅ is a no-op). It is dashed until it is applied. "
+        "After a crash it is unconfirmed, until the server shows that it still has the entry."
+    )
     PACE = Pace(idle=0.25, routine=0.3)
 
     async def _set_up(self) -> None:
-        self._group = await start(self.cluster, self.options["servers"], lenient=True)
-        self._reader = TraceReader()
-        self._history: GroupHistory = self._reader.group
-        self._status = {server.id: ServerStatus(0, False) for server in self._group.servers}
-        self._may_have_changed = {server: asyncio.Event() for server in self._status}
-        self._candidacy: dict[str, int] = {}  # the term in which a server is asking for votes
-        self._applied: dict[str, int] = {}  # each server's last index, even if the checks reject it
+        cluster, engine = self.cluster, self.cluster.engine
+        ids = tuple(f"n{n + 1}" for n in range(self.options["servers"]))
+        self._places = dict(zip(ids, ring(len(ids)), strict=True))
         self._commands = 0
-        self._led: set[int] = set()  # the terms that have had a leader
-        for event in self.cluster.trace.events:
-            self._reader.read(event)
-        self.cluster.trace.watchers.append(self._on_event)
-        for server in self._group.servers:
-            self._spawn(self._track_status(server))
+        self._timed_out: dict[str, float] = {}
+        self._actors: dict[str, tuple[object, Actor]] = {}  # each with the state that it shows
+        self._rows: dict[str, tuple[object, Row]] = {}
+        self._group = Group(cluster, ids, lenient=True)
+        self.observer = Observer(ids)
+        self._referee = Referee(self.observer, self.in_flight, self._reach, self._say)
+        self.observer.listeners += [
+            Narrator(self.observer, self.narration, lambda: engine.now).note,
+            AppliedCommands(self.observer, engine.fail).note,
+            self._referee.note,
+        ]
+        cluster.trace.watchers.append(self.observer.read)
+        every = SNAPSHOT_EVERY if self.options["snapshots"] else 0
+        starting = [cluster.start(_SERVER, id, ids, raft=RAFT, every=every) for id in ids]
+        self._group.servers += await asyncio.gather(*starting)
+        for member in self._group.servers:
+            self._spawn(self._track_status(member))
 
     async def submit(self, server: str, command: str) -> None:
         """Submit a command to a server, whether or not it is the leader."""
-        with suppress(SessionLost):
+        try:
             if place := await self._group.submit(self.cluster.members[server], command):
                 self._commands += 1
-                entry = Entry(place[1], command)
-                self._reader.logs.on_placed(self.cluster.engine.now, server, place[0], entry)
+                self.observer.note_accepted(server, LogEntry(*place, command))
+            elif self.observer.servers[server].role == "leader":
+                self._say(f"{server} refuses the command, although it is the leader")
             else:
-                self._say(f"{server} refuses the command: submit returned None")
+                self._say(f"{server} refuses the command, because it is not the leader")
+        except SessionLost:
+            self._say(f"{server} is down, so it receives no command")
         await self._react()
+
+    async def time_out(self, server: str) -> None:
+        """Advance the clock of a follower or candidate until its election timer fires."""
+        member, state = self.cluster.members[server], self.observer.servers[server]
+        ready = self._timed_out.get(server, -_TIME_OUT_GAP) + _TIME_OUT_GAP
+        await asyncio.sleep(max(0, ready - self.cluster.now))
+        if not member.running or state.role == "leader":
+            self._say(
+                f"{server} is {'the leader' if member.running else 'down'}, so it cannot time out"
+            )
+            return
+        candidacy = state.candidacy
+        if not await self._skip_to_election(member):
+            self._say(
+                f"{server}'s clock skips {MAX_ELECTION_TIMEOUT:g} s, but it starts no election"
+            )
+        elif state.candidacy is candidacy:  # it asks for pre-votes first
+            self._say(f"{server} times out")
+        self._timed_out[server] = self.cluster.now
+
+    async def crash(self, server: str) -> None:
+        """Crash a server. It keeps only its disk."""
+        self._referee.note_crash(server)
+        await super().crash(server)
+
+    async def restart(self, server: str) -> None:
+        """Restart a server. One that is running crashes first."""
+        self._referee.note_crash(server)
+        await super().restart(server)
+
+    async def isolate(self, server: str) -> None:
+        """Cut a server off from the other servers."""
+        self._referee.note_isolation(server)
+        await super().isolate(server)
+
+    async def heal(self, server: str) -> None:
+        """Reconnect an isolated server."""
+        self._referee.note_healing(server)
+        await super().heal(server)
 
     def _isolation(self, server: str) -> AbstractContextManager[object]:
         return self.cluster.network.isolate(server)
 
-    def _on_event(self, event: Event) -> None:
-        """Follow the logs, and ask a server for its status after anything but routine replication."""
-        self._reader.read(event)
-        server, sends = event.node, event.kind == "send"
-        if event.kind == "told":
-            self._applied[server] = event.notification[1]
-        elif event.kind == "crash":
-            self._applied[server] = 0
-        if server not in self._status or event.kind not in ("start", "send", "deliver"):
-            return
-        body = self._history.bodies.get(event.message.number) if event.message else None
-        if sends and isinstance(body, RequestVote):
-            self._candidacy[server] = body.term
-        elif event.kind == "start" or (sends and isinstance(body, Appended) and body.success):
-            self._candidacy.pop(server, None)
-        as_leader = isinstance(body, AppendEntries) == sends
-        is_replication = isinstance(body, AppendEntries | Appended)
-        if not (body and is_replication and self._status[server] == (body.term, as_leader)):
-            self._may_have_changed[server].set()
+    async def _skip_to_election(self, member: Member) -> bool:
+        """Skip from timer to timer, and return whether the server has sent a new request."""
+        cluster, state = self.cluster, self.observer.servers[member.id]
+        await cluster.ask(member, "status")  # it returns when the current step has ended
+        seen, skipped, old = len(cluster.trace.events), 0, state.candidacy
+        while member.timer is not None and skipped < MAX_ELECTION_TIMEOUT * 1e6:
+            gap = max(member.timer - cluster.engine.now, _SHORTEST_SKIP)
+            skipped += gap
+            member.jump += gap  # for a server that reads the wall clock
+            await cluster.ask(member, "skip_ahead", gap)
+            await cluster.ask(member, "status")
+            for event in cluster.trace.events[seen:]:
+                sent = event.message if (event.kind, event.node) == ("send", member.id) else None
+                if sent and sent.in_reply_to is None:
+                    body = self.observer.bodies.get(sent.number)
+                    if not (isinstance(body, RequestVote) and body == old):
+                        return True
+            seen = len(cluster.trace.events)
+        return False
 
-    async def _track_status(self, server: Member) -> None:
-        changed = self._may_have_changed[server.id]
+    async def _track_status(self, member: Member) -> None:
+        """Ask a server for its term and role after anything but routine replication."""
+        state = self.observer.servers[member.id]
         while True:
-            changed.clear()
+            state.may_have_changed.clear()
             with suppress(SessionLost):
-                self._status[server.id] = await self._group.look(server)
-            if leads := self._status[server.id].leads:
-                self._candidacy.pop(server.id, None)
+                status, role = await self.cluster.ask(member, "status", type=Status), state.role
+                if member.running and not state.may_have_changed.is_set():  # or it may be outdated
+                    self.observer.note_status(member.id, status)
+                    if state.role != role:
+                        continue  # the next call is an event, after which a script sees the role
             with suppress(TimeoutError):
-                async with asyncio.timeout(_LEADER_POLL if leads else None):
-                    await changed.wait()
+                async with asyncio.timeout(self._next_look(member)):
+                    await state.may_have_changed.wait()
 
-    def update(self) -> None:
-        for server, (term, leads) in self._status.items():
-            if leads and term not in self._led:
-                self._led.add(term)
-                self._say(f"{server} wins term {term}", "good")
-        if self._group.invariants.applied:
-            self._reach("commit")
+    def _next_look(self, member: Member) -> float | None:
+        """Return the seconds until a leader may have stepped down without a message, or None.
+
+        Some leaders do that when no majority replies. Such a leader is asked after each of its timers.
+        """
+        state, now = self.observer.servers[member.id], self.cluster.engine.now
+        if state.role != "leader":
+            return None
+        replies = sum(now - time < MAX_HEARTBEAT_GAP * 1e6 for time in state.heard.values())
+        if replies + 1 >= self.observer.majority or member.timer is None:
+            return MAX_HEARTBEAT_GAP
+        return min(max(member.timer - now, 0) / 1e6 + _STEP, MAX_HEARTBEAT_GAP)
 
     def picture(self) -> Iterator[Actor | Row]:
-        command = Field("command", letter(self._commands))
-        entries = sorted((e for e in self._history.entries if e.end is None), key=lambda e: e.index)
-        ids = [*self._status]
-        for server, place in zip(self._group.servers, ring(len(ids)), strict=True):
-            term, leads = self._status[server.id]
-            role = "candidate" if self._candidacy.get(server.id) == term else "follower"
-            role = "leader" if leads else role
-            submit = Button("Submit", "submit", server.running, [command])
-            links = ids[: ids.index(server.id)]
-            actor = Actor(server.id, role, place, (), [submit], role, f"term {term}", links=links)
-            yield self._with_faults(actor)
-            log = [self._chip(each) for each in entries if each.server == server.id]
-            yield Row("log", server.id, log, "" if server.running else "down")
+        for id, server in self.observer.servers.items():
+            is_running = self.cluster.members[id].running
+            shown: object = server.term, server.role, is_running, self._commands, self.isolated
+            if id not in self._actors or self._actors[id][0] != shown:
+                self._actors[id] = shown, self._actor(id)
+            shown = server.log.version, is_running
+            if id not in self._rows or self._rows[id][0] != shown:
+                row = Row("log", id, [*chips_of(server.log)], "" if is_running else "down")
+                self._rows[id] = shown, row
+            yield from (self._actors[id][1], self._rows[id][1])
 
-    def _chip(self, copy: LogEntry) -> Chip:
-        term, command = copy.entry.term, copy.entry.command
-        is_applied = copy.index <= self._applied.get(copy.server, 0)
-        look = "" if command is None else "done" if is_applied else "open"
-        text = "?" if copy.doubtful else "∅" if command is None else line(str(command), 8)
-        return Chip(text, f"{color(term)} {look}", f"t{term}", copy.index)
+    def _actor(self, id: str) -> Actor:
+        server, is_running = self.observer.servers[id], self.cluster.members[id].running
+        buttons = (
+            Button("Submit", "submit", is_running, [Field("command", letter(self._commands))]),
+            Button("Time out", "time_out", is_running and server.role != "leader", is_extra=True),
+        )
+        status, note = server.role, f"term {server.term}"
+        links = [each for each in self._places if each < id]
+        if server.term is None:
+            actor = Actor(id, "starting", self._places[id], (), buttons, links=links)
+        else:
+            actor = Actor(id, status, self._places[id], (), buttons, status, note, links=links)
+        return self._with_faults(actor)
 
     def describe(self, message: Message) -> Label | None:
-        bodies = self._history.bodies
-        if (body := bodies.get(message.number)) is None:
+        if (body := self.observer.bodies.get(message.number)) is None:
             return None
-        return label_of(
-            body, bodies.get(self._history.request_of.get(message.number, 0)), message.dest
-        )
+        return label_of(body, self.observer.requests.get(message.number), message.dest)

@@ -1,11 +1,60 @@
-"""The labels of Raft's messages on the stage."""
+"""The names of commands, log entries and messages on the stage."""
 
 from __future__ import annotations
 
-from autograder.play.picture import Label
+from collections.abc import Iterator, Sequence
+
+from autograder.play.picture import Chip, Label, color
+from autograder.sanitize import line
 from autograder.suites.raft.diagram.history import Body
 from autograder.suites.raft.diagram.labels import describe_rpc
+from autograder.suites.raft.play.logs import UNSEEN, Copy, Log
 from autograder.suites.raft.wire import AppendEntries, InstallSnapshot, RequestVote, Vote
+
+_MAX_COMMAND = 10  # characters
+_MAX_ENTRIES_LABEL = 14  # characters; a longer list of commands is only counted
+_MAX_LISTED = 5  # names in a sentence
+_UNCONFIRMED = "unconfirmed: the server has not shown that it still has it"
+
+
+def name_of(command: object) -> str:
+    """Return a command as the player typed it, shortened."""
+    if command is None or command is UNSEEN:
+        return "no-op" if command is None else "?"
+    return line(str(command), _MAX_COMMAND) or '""'
+
+
+def listed(names: Sequence[str]) -> str:
+    """Join names as in "a, b and c"."""
+    if len(names) > _MAX_LISTED:
+        names = [*names[:2], f"{len(names) - 2} more"]
+    return " and ".join(filter(None, [", ".join(names[:-1]), names[-1]]))
+
+
+def chips_of(log: Log) -> Iterator[Chip]:
+    """Yield a log's snapshot and entries."""
+    if log.snapshot:
+        look, title = "done", f"a snapshot up to index {log.snapshot}"
+        if not log.is_snapshot_confirmed:
+            look, title = "unconfirmed", f"{title}, {_UNCONFIRMED}"
+        yield Chip("snapshot", look, column=1, span=log.snapshot, title=title)
+    for index in sorted(log.copies):
+        if index > log.snapshot:
+            yield _chip(log.copies[index], is_applied=index <= log.applied)
+
+
+def _chip(copy: Copy, *, is_applied: bool) -> Chip:
+    index, term, command = copy.entry
+    if not copy.is_confirmed:
+        look, state = "unconfirmed", _UNCONFIRMED
+    elif command is None:
+        look, state = "", "it has no command to apply"
+    else:
+        look, state = ("done", "applied") if is_applied else ("open", "not applied yet")
+    name = name_of(command)
+    title = f"entry {index} of term {term}: {name}, {state}"
+    text = "∅" if command is None else name
+    return Chip(text, f"{color(term)} {look}".strip(), f"t{term}", index, title=title)
 
 
 def label_of(body: Body, request: Body | None, dest: str) -> Label:
@@ -17,8 +66,9 @@ def label_of(body: Body, request: Body | None, dest: str) -> Label:
         case AppendEntries(entries=()):
             return Label("heartbeat", detail, is_routine=True)
         case AppendEntries(entries=entries):
-            first, last = body.prev_log_index + 1, body.prev_log_index + len(entries)
-            return Label(f"entry {last}" if first == last else f"entries {first}-{last}", detail)
+            text = ", ".join(name_of(each.command) for each in entries)
+            is_short = len(text) <= _MAX_ENTRIES_LABEL
+            return Label(text if is_short else f"{len(entries)} entries", detail)
         case InstallSnapshot():
             return Label("snapshot", detail)
         case Vote(vote_granted=True):
