@@ -101,10 +101,16 @@ class Log:
         self._known = known
         self._ever_stored: set[Place] = set()
         self._unanswered: dict[int, set[Place]] = {}  # the entries of each request, by its number
+        self._appending: dict[int, list[LogEntry]] = {}  # those that fit, since the last crash
 
     def has(self, place: Place) -> bool:
         """Return whether the log has an entry, confirmed or not."""
         return place[0] in self.copies and self.copies[place[0]].entry.place == place
+
+    def has_stored(self, place: Place) -> bool:
+        """Return whether the server has confirmed an entry, even if it has crashed since."""
+        copy = self.copies.get(place[0])
+        return copy is not None and self.has(place) and (copy.is_confirmed or copy.is_durable)
 
     def conflicts_with(self, place: Place) -> bool:
         """Return whether the log has an entry of another term at this index."""
@@ -120,12 +126,16 @@ class Log:
             places = [each.place for each in self._known.back_from(request.last)]
             conflict = None if self.has(request.last) else self.applied + 1
         self._unanswered[number] = {*places}
+        if isinstance(request, AppendEntries) and conflict is None:
+            if request.prev_log_index == 0 or self.has(compared[0]):
+                self._appending[number] = entries_of(request)
         for copy in () if conflict is None else self._from(conflict):
             copy.is_durable = False  # the request allows the server to delete it
 
     def note_reply(self, number: int) -> None:
         """Note that the server has replied to a request."""
         self._unanswered.pop(number, None)
+        self._appending.pop(number, None)
 
     def store(self, entries: Iterable[LogEntry], *, is_durable: bool) -> list[Copy]:
         """Confirm entries, and return the copies that they overwrite."""
@@ -176,7 +186,10 @@ class Log:
         return self._delete_from(index)
 
     def crash(self) -> None:
-        """Make everything unconfirmed."""
+        """Make everything unconfirmed, and add the entries that the server may have been saving."""
+        for entry in (each for entries in self._appending.values() for each in entries):
+            self.copies.setdefault(entry.number, Copy(entry, is_durable=False))
+        self._appending.clear()
         for copy in self.copies.values():
             copy.is_confirmed, copy.predates_crash = False, True
         self.applied, self.is_snapshot_confirmed = 0, False

@@ -81,7 +81,7 @@ class Observer:
 
     def holders(self, place: Place) -> list[str]:
         """Return the servers whose logs have an entry."""
-        return [id for id, server in self.servers.items() if server.log.has(place)]
+        return [id for id, server in self.servers.items() if server.log.has_stored(place)]
 
     def has_spread(self, leader: str, term: int) -> bool:
         """Return whether a majority has one of a leader's entries of its own term (§5.4.2)."""
@@ -241,7 +241,7 @@ class Observer:
     def _on_acknowledgment(self, id: str, request: AppendEntries) -> None:
         log, entries = self.servers[id].log, entries_of(request)
         self._confirm_previous(id, request, "accepted")
-        new = [each for each in entries if not log.has(each.place)]
+        new = [each for each in entries if not log.has_stored(each.place)]
         self._overwrite(id, log.store(entries, is_durable=True), request.term)
         if new:
             self._report(facts.Stored(id, new, request.term))
