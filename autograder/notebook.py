@@ -148,23 +148,25 @@ def proxy(client: Any, *args: Any) -> Any:
     return Proxy(client, args)
 
 
-def play(lab: str, *, seed: int = 1) -> None:
-    """Open a panel in which you send requests, cause faults and move time, and watch your code react.
+def play(lab: str, *, seed: int | None = None, challenge: str = "") -> None:
+    """Open a stage on which you send requests, cause faults and move time, and watch your code react.
 
     A game earns no points, and shows a failure instead of raising it. After you edit a file, the same
-    moves run on the new code. Calling `play` again keeps the lab's moves, until the kernel restarts.
-    Your files run without a sandbox, so use this only on your own code.
+    moves run on the new code. Calling `play` again keeps the lab's game. It needs the package anywidget,
+    and otherwise shows a recording. Your files run without a sandbox, so use this only on your own code.
 
     Args:
         lab: The name of a main lab, such as "raft".
-        seed: The seed of all random choices.
+        seed: The seed of all random choices. The default is the current game's seed, or 1 at first.
+        challenge: The name of a challenge or suggestion to select, such as "failover".
 
     Raises:
-        CannotCheck: If the lab has no game, or the seed or the working directory is wrong.
+        CannotCheck: If the lab has no game or no such challenge, or the seed or the working directory
+            is wrong.
     """
     from autograder.grading.notebook.live_play import show_game
 
-    show_game(lab, seed)
+    show_game(lab, seed, challenge)
 
 
 def explore(

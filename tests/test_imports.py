@@ -21,7 +21,7 @@ from book.tooling.import_graph import (
 from tests.helpers import write_root
 
 LAB_ORDER = tuple(LABS)
-JUPYTER = {"IPython", "ipywidgets", "jupytext", "nbclient", "nbformat", "nbgrader"}
+JUPYTER = {"IPython", "anywidget", "ipywidgets", "jupytext", "nbclient", "nbformat", "nbgrader"}
 HEAVY = {"grpc", "google", "lmdb", "multiprocess", "playwright", *JUPYTER}
 PRINT_MODULES = "lambda: print('\\n', *(name for name in sys.modules if '.' not in name))"
 

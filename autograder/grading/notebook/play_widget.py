@@ -1,0 +1,67 @@
+"""The widget that shows the stage and carries its messages. Importing it requires anywidget."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Any
+
+import anywidget
+import traitlets
+
+from autograder.grading.notebook import kernel
+from autograder.grading.notebook.play_session import Session, read_example
+from autograder.play import stage
+
+_IMPORT = re.compile(r'^import (\{[\w, ]+\}) from "\.\./\.\./play/stage/(\w+)\.js";$', re.M)
+
+
+def _module() -> str:
+    """Return `play_widget.js` with the stage in place of its import, because a widget is one module."""
+    source = Path(__file__).with_suffix(".js").read_text("utf-8")
+    return _IMPORT.sub(
+        lambda match: (
+            f"const {match[1]} = (() => {{\n{stage.script(match[2])}return {match[1]};\n}})();"
+        ),
+        source,
+    )
+
+
+class PlayWidget(anywidget.AnyWidget):
+    """A live game. Its state suffices for the first screen, because Run All keeps the kernel busy.
+
+    Attributes:
+        setup: The arguments of `play` and other constants; see `Setup` in `play_widget.js`.
+        code: The version of the code in the last reply.
+        game: The game that the front end has stored last, or None.
+    """
+
+    _esm = _module()
+    _css = stage.style() + Path(__file__).with_suffix(".css").read_text("utf-8")
+    setup = traitlets.Dict().tag(sync=True)
+    code = traitlets.Dict().tag(sync=True)
+    game = traitlets.Dict(default_value=None, allow_none=True).tag(sync=True)
+
+    def __init__(self, session: Session, seed: int | None, challenge: str, game: object) -> None:
+        self.session = session
+        code = session.reply_to({"type": "poll"})["code"]
+        setup = {
+            "lab": session.lab,
+            "folder": str(session.folder),
+            "seed": seed,
+            "challenge": challenge,
+            "example": read_example(session.lab, challenge) if code["isStub"] else "",
+        }
+        super().__init__(setup=setup, code=code, game=game)
+        self.on_msg(self._receive)
+
+    def show(self) -> None:
+        """Display the widget. A front end without widgets shows nothing in its place."""
+        data, metadata = self._repr_mimebundle_() or ({}, {})  # Colab needs the metadata
+        kernel.display({**data, "text/plain": ""}, metadata=metadata, raw=True)
+
+    def _receive(self, _widget: object, content: dict[str, Any], _buffers: object) -> None:
+        self.game = content.get("game", self.game)
+        reply = self.session.reply_to(content["message"])
+        self.code = reply["code"]
+        self.send({"id": content["id"], **reply})
