@@ -6,6 +6,7 @@ import math
 from abc import abstractmethod
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterable
+from typing import ClassVar
 
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.labels import format_value
@@ -18,6 +19,8 @@ from autograder.suites.support.versioned_clerk import Clerk, Result
 
 class StoreGame(Game):
     """A game in which the clients `c1` and `c2` use a versioned store. It narrates their calls."""
+
+    KEY: ClassVar[str] = "x"  # the default of the key field
 
     def _add_clerks(self, clerks: Iterable[Clerk]) -> None:
         self._clerks = {clerk.id: clerk for clerk in clerks}
@@ -77,7 +80,11 @@ class StoreGame(Game):
 
     def _client(self, client: str, place: Place, *buttons: Button) -> Actor:
         call, is_idle = self._last_call(client), self._is_idle(client)
-        fields = Field("key", "x"), Field("value", letter(self._puts)), Field("version", "auto")
+        fields = (
+            Field("key", self.KEY),
+            Field("value", letter(self._puts)),
+            Field("version", "auto"),
+        )
         get, put = Button("Get", "get", is_idle, fields[:1]), Button("Put", "put", is_idle, fields)
         status, chips = (str(call), [_result(call)]) if call else ("client", [])
         address = self._clerks[client].address

@@ -1,0 +1,208 @@
+"""The moves, the goals and the actors of the `shards` lab's game."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterator
+
+from autograder.checkers import Operation
+from autograder.checkers.labels import counted
+from autograder.play.goals import Goal
+from autograder.play.picture import Actor, Button, Label, Place, Row
+from autograder.play.recording import Pace
+from autograder.suites.shards.configs import Config
+from autograder.suites.shards.deployment import deploy
+from autograder.suites.shards.play import grid
+from autograder.suites.shards.play.grid import GROUPS
+from autograder.suites.shards.play.holdings import Holdings, Phase
+from autograder.suites.shards.play.labels import group_label, store_label
+from autograder.suites.support.requests import WRONG_GROUP
+from autograder.suites.support.store_game import StoreGame
+from autograder.suites.support.store_messages import OpenRequests
+from autograder.testing import Event, Message
+
+_MOVER = "mover"
+_PLACES = {
+    "c1": Place(0, 20, "left"),
+    "c2": Place(0, 80, "left"),
+    _MOVER: Place(36, 0, "above"),
+    "store": Place(36, 100, "below"),
+    "A": Place(100, 14, "right"),
+    "B": Place(100, 54, "right"),
+    "C": Place(100, 94, "right"),
+}
+
+
+class Game(StoreGame):
+    """Your groups `A` to `C`, of which `A` has joined, your mover, and your clerks `c1` and `c2`."""
+
+    MOVES = "get", "put", "join", "leave", "crash_mover", "restart_mover"
+    GOALS = (
+        Goal(
+            "wrong-group",
+            "Follow a shard",
+            "Put a key with c1, let B join, and watch c1's get recover from WrongGroup.",
+            "Get the key after its shard has moved. If the shard stays with A, let A leave.",
+        ),
+        Goal(
+            "mover-crash",
+            "Crash the mover",
+            "Crash the mover while shards are in transit, and restart it.",
+            "Let a group join, and press Next event until the config row shows arrows.",
+        ),
+    )
+    KEY = "z"  # in the last shard, which most assignments give to the first group that joins A
+    EXAMPLE = (
+        ("put", "c1", KEY, "a"),
+        ("wait", 0.1),
+        ("join", "B"),
+        ("wait", 0.2),
+        ("get", "c1", KEY),
+        ("wait", 0.2),
+    )
+    LEGEND = "Shards and their keys, as the groups' replies report them. ❄: frozen. ?: no reply has shown the key here."
+    PACE = Pace(idle=0.5)
+    HEIGHT = 320
+
+    async def _set_up(self) -> None:
+        self._requests, self._holdings = OpenRequests(), Holdings(GROUPS)
+        self._config: Config | None = None
+        self._work = ""
+        self._refused: dict[str, int] = {}  # by address, the time of the latest WrongGroup
+        self._was_interrupted = False  # whether the mover has crashed with shards in transit
+        self._rows: dict[str, Row] = {}  # of the groups that have not changed since
+        self._store = await deploy(self.cluster, GROUPS)
+        self._group_of = {group.names[0]: name for name, group in self._store.groups.items()}
+        self._config_row = grid.config_row(None)
+        self.cluster.trace.watchers.append(self._on_event)
+        self._mover = await self._store.start_controller()
+        await self._store.change(self._mover, "join", "A")
+        self._add_clerks(await self._store.clients(2))
+        self._narrated = {group: self._phases(group) for group in GROUPS}
+        self.narration.clear()
+
+    async def join(self, group: str) -> None:
+        """Have the mover add a group."""
+        servers = self._store.groups[group].names
+        await self._call_mover(lambda: self._ask("join", group, servers))
+
+    async def leave(self, group: str) -> None:
+        """Have the mover remove a group, unless it is the last one."""
+
+        async def call() -> None:
+            if self._may_leave(group):
+                await self._ask("leave", group)
+            else:
+                self._say(f"{group} cannot leave, because no other group is a member")
+
+        await self._call_mover(call)
+
+    async def crash_mover(self) -> None:
+        """Crash the mover."""
+        if not self._mover.running:
+            self._say("The mover is already down")
+        elif moves := grid.moves_in(self._config):
+            self._was_interrupted = True
+            self._say(f"The mover crashes with {counted(len(moves), 'shard')} in transit", "bad")
+        else:
+            self._say("The mover crashes", "bad")
+        await self.cluster.crash(self._mover)
+        await self._react()
+
+    async def restart_mover(self) -> None:
+        """Restart the mover, and have it call `finish`."""
+
+        async def call() -> None:
+            await self._ask("finish")
+            if self._was_interrupted and self._config and self._config.before is None:
+                self._reach("mover-crash")
+
+        self._say("The mover restarts")
+        await self.cluster.restart(self._mover)
+        await self._call(_MOVER, call)
+
+    async def _call_mover(self, call: Callable[[], Awaitable[None]]) -> None:
+        if not self._is_idle(_MOVER):
+            self._say("This change waits for the mover's earlier call")
+        await self._call(_MOVER, call)
+
+    async def _ask(self, method: str, *arguments: object) -> None:
+        work = self._work = f"{method}({', '.join(map(str, arguments[:1]))})"
+        is_up = self._mover.running
+        self._say(f"The mover starts {work}" if is_up else f"The mover is down and misses {work}")
+        await self.cluster.ask(self._mover, method, *arguments, type=None)
+        self._say(f"The mover's {work} returns", "good")
+
+    def _is_member(self, group: str) -> bool:
+        return self._config is not None and group in self._config.groups
+
+    def _may_leave(self, group: str) -> bool:
+        return any(self._is_member(other) for other in GROUPS if other != group)
+
+    def _check(self) -> None:
+        self._store.check()
+
+    def _after_call(self, call: Operation) -> None:
+        was_refused = self._refused.get(self._clerks[call.client].address, 0) > call.invoked
+        has_value = call.name == "get" and call.error is None
+        if was_refused and has_value and call.args[0] in self._holdings.moved:
+            self._reach("wrong-group")
+
+    def _on_event(self, event: Event) -> None:
+        if (request := self._requests.follow(event)) is None or (reply := event.message) is None:
+            return
+        if group := self._group_of.get(reply.src):
+            body = reply.body
+            self._holdings.on_reply(group, request, body, event.now)
+            self._rows.pop(group, None)
+            if body.get("code") == WRONG_GROUP:
+                self._refused[reply.dest] = event.now
+        elif reply.type == "put_ok" and (config := self._store.config_store.config):
+            self._config, self._config_row = config, grid.config_row(config)
+            self._say(grid.narrate_config(config))
+
+    def _phases(self, group: str) -> list[Phase]:
+        return [copy.phase for copy in self._holdings.copies[group]]
+
+    def update(self) -> None:
+        for group in GROUPS:
+            if group not in self._rows:
+                self._rows[group] = grid.group_row(group, self._holdings.copies[group])
+                before, self._narrated[group] = self._narrated[group], self._phases(group)
+                for sentence in grid.narrate_group(group, before, self._narrated[group]):
+                    self._say(sentence)
+
+    def picture(self) -> Iterator[Actor | Row]:
+        is_ready = self._mover.running and self._is_idle(_MOVER)
+        yield from (self._client(client, _PLACES[client]) for client in self._clerks)
+        yield self._mover_actor()
+        yield from (self._group_actor(group, is_ready) for group in GROUPS)
+        yield self._store_actor()
+        yield self._config_row
+        yield from (self._rows[group] for group in GROUPS if group in self._rows)
+
+    def _mover_actor(self) -> Actor:
+        status = "idle" if self._is_idle(_MOVER) else f"running {self._work}"
+        button, look = Button("Crash", "crash_mover", takes_id=False), "client"
+        if not self._mover.running:
+            status, look = "crashed", "client down"
+            button = Button("Restart", "restart_mover", takes_id=False)
+        return Actor(_MOVER, status, _PLACES[_MOVER], (), [button], look, address=self._mover.id)
+
+    def _group_actor(self, group: str, is_ready: bool) -> Actor:
+        status, look, button = "not a member", "", Button("Join", "join", is_ready)
+        if self._is_member(group):
+            status, look = "member", grid.color_of(group)
+            button = Button("Leave", "leave", is_ready and self._may_leave(group))
+        [address] = self._store.groups[group].names
+        return Actor(group, status, _PLACES[group], (), [button], look, "group", address)
+
+    def _store_actor(self) -> Actor:
+        status = "no configuration"
+        if config := self._config:
+            status = f"configuration {config.number}{', in progress' if config.before else ''}"
+        return Actor("store", status, _PLACES["store"], address=self._store.config_store.store.id)
+
+    def describe(self, message: Message) -> Label | None:
+        if self._store.config_store.store.id in (message.src, message.dest):
+            return store_label(message.body)
+        return group_label(message.body, self._requests.answered_by(message))

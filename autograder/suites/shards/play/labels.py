@@ -1,0 +1,50 @@
+"""The labels of the messages that move a shard, and of those to and from the configuration store."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from autograder.play.picture import Label
+from autograder.suites.shards.configs import Config
+from autograder.suites.support.store_messages import label_of
+
+_RESULTS = {"freeze_ok": "frozen", "install_ok": "installed", "delete_ok": "deleted"}
+
+
+def group_label(body: dict[str, Any], request: dict[str, Any]) -> Label | None:
+    """Return the label of a message to or from a group. `request` is the one that it answers."""
+    match body, request:
+        case {
+            "type": "freeze" | "install" | "delete" as step,
+            "shard": int(shard),
+            "config": int(config),
+        }, _:
+            return Label(f"{step} {shard}", f"{step} shard {shard} for configuration {config}")
+        case {"type": type}, {"shard": int(shard)} if type in _RESULTS:
+            state = ", and here is its state" if type == "freeze_ok" else ""
+            result = _RESULTS[type]
+            return Label(f"{shard} {result}", f"shard {shard} is {result}{state}", "ok")
+    return label_of(body)
+
+
+def store_label(body: dict[str, Any]) -> Label | None:
+    """Return the label of a message to or from the configuration store."""
+    match body:
+        case {"type": "get"}:
+            return Label("get config", "get the configuration")
+        case {"type": "put" | "get_ok" as type, "value": str(text)}:
+            try:
+                config = msgspec.json.decode(text, type=Config)
+            except msgspec.DecodeError:
+                short, detail = "config ?", "a value that is not a configuration"
+            else:
+                state = "in progress" if config.before else "complete"
+                short, detail = f"config {config.number}", f"configuration {config.number}, {state}"
+            return (
+                Label(f"put {short}", f"put {detail}")
+                if type == "put"
+                else Label(short, detail, "ok")
+            )
+    return label_of(body)
