@@ -69,6 +69,8 @@ class Game(StoreGame, GroupGame):
         await group.wait_for_leader()
         sessions = await self.cluster.clients(2, CLERK, servers=group.names)
         self._add_clerks(map(group.clerk, sessions))
+        self.update()
+        self.narration.clear()  # the first election precedes the game
 
     async def crash(self, server: str) -> None:
         """Crash a server. It keeps only its disk."""

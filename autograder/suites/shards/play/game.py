@@ -59,7 +59,10 @@ class Game(StoreGame):
         ("get", "c1", KEY),
         ("wait", 0.2),
     )
-    LEGEND = "Shards and their keys, as the groups' replies report them. ❄: frozen. ?: no reply has shown the key here."
+    LEGEND = (
+        "Shards and their keys, as the groups' replies report them (❄: frozen). "
+        "A moved key has a ? until a reply confirms it."
+    )
     PACE = Pace(idle=0.5)
     HEIGHT = 320
 
@@ -79,6 +82,8 @@ class Game(StoreGame):
         self._add_clerks(await self._store.clients(2))
         self._narrated = {group: self._phases(group) for group in GROUPS}
         self.narration.clear()
+        # The messages of A's join precede the game.
+        self._prologue = {each.message.number for each in self.cluster.trace.events if each.message}
 
     async def join(self, group: str) -> None:
         """Have the mover add a group."""
@@ -203,6 +208,8 @@ class Game(StoreGame):
         return Actor("store", status, _PLACES["store"], address=self._store.config_store.store.id)
 
     def describe(self, message: Message) -> Label | None:
+        if message.number in self._prologue:
+            return Label("setup", "a message of join(A), before the game", is_routine=True)
         if self._store.config_store.store.id in (message.src, message.dest):
             return store_label(message.body)
         return group_label(message.body, self._requests.answered_by(message))

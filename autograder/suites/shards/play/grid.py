@@ -81,7 +81,7 @@ def narrate_config(config: Config) -> str:
 
 
 def narrate_group(group: str, before: Sequence[Phase], after: Sequence[Phase]) -> Iterator[str]:
-    """Describe the changes of a group's shards, as in "A freezes shards 6–11"."""
+    """Describe the changes of a group's shards, as in "A freezes shards 6-11"."""
     for phase, verb in _VERBS.items():
         if shards := [n for n in range(SHARDS) if before[n] is not phase and after[n] is phase]:
             yield f"{group} {verb} {'shard' if len(shards) == 1 else 'shards'} {_ranges(shards)}"
@@ -89,7 +89,7 @@ def narrate_group(group: str, before: Sequence[Phase], after: Sequence[Phase]) -
 
 def _ranges(numbers: Sequence[int]) -> str:
     runs = [[n for _, n in run] for _, run in groupby(enumerate(numbers), lambda p: p[1] - p[0])]
-    return join_names([f"{run[0]}–{run[-1]}" if run[1:] else str(run[0]) for run in runs])
+    return join_names([f"{run[0]}-{run[-1]}" if run[1:] else str(run[0]) for run in runs])
 
 
 def _name(owner: str) -> str:
