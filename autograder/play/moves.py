@@ -66,4 +66,6 @@ def _fits(method: inspect.Signature, arguments: Sequence[object]) -> bool:
         _, *bound = method.bind(None, *arguments).arguments.items()
     except TypeError:
         return False
-    return all(type(value) in _TYPES[method.parameters[name].annotation] for name, value in bound)
+    is_negative = any(isinstance(each, int | float) and each < 0 for each in arguments)
+    types = (type(value) in _TYPES[method.parameters[name].annotation] for name, value in bound)
+    return all(types) and not is_negative

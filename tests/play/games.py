@@ -1,6 +1,6 @@
 """Helpers that replay games and read their recordings."""
 
-from autograder.play.replay import Request, record
+from autograder.play.replay import Request, answer, record
 from tests.mutants import mutants
 from tests.mutants.mutants import SOLUTIONS
 
@@ -43,6 +43,15 @@ def listed_messages(recording):
     """Return the messages that are not routine, as in `p1 → n1 get x`."""
     shown = (each for each in recording.flights if not each.is_routine)
     return [f"{each.src} → {each.dest} {recording.labels[each.label].detail}" for each in shown]
+
+
+def saved_test(recording):
+    """Return the test function that Save as a test writes for a recording's game."""
+    request = Request(
+        recording.lab, recording.moves, recording.seed, recording.options, wants="test"
+    )
+    exec(answer(request, SOLUTIONS).text, module := {"__name__": "test_my_game"})
+    return module["test_my_game"]
 
 
 def mutant_root(name, folder):

@@ -7,7 +7,7 @@ import pytest
 
 from autograder.play.replay import game_of, playable_labs
 from tests.mutants.mutants import DESIGNS, SOLUTIONS
-from tests.play.games import NEXT, WAIT, elements, screen_of, text_of
+from tests.play.games import NEXT, WAIT, play
 
 CORRECT = [
     pytest.param(lab, root, id=f"{lab}-{root.name}")
@@ -38,11 +38,31 @@ def random_moves(lab, seed, number=60):
         yield move if random.random() < 0.5 else random.choice(waits)
 
 
+def with_message_faults(moves, flights, seed):
+    """Follow some moves with faults on all the routes of an earlier run, of which few have a message underway."""
+    random, routes = Random(seed), sorted({(each.src, each.dest, each.type) for each in flights})
+    for move in moves:
+        yield move
+        if routes and random.random() < 0.25:
+            verb = random.choice(["drop", "hold", "release", "release"])
+            yield from (
+                (f"{verb}_message", *each) for each in random.sample(routes, min(8, len(routes)))
+            )
+
+
+def random_options(lab, seed):
+    random = Random(seed)
+    return {option.name: random.choice(option.choices)[0] for option in game_of(lab).OPTIONS}
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("lab", "root"), CORRECT)
 def test_correct_solution_never_fails(lab, root):
+    """Every second game also drops, holds and releases messages."""
+    flights = []
     for seed in range(4):
-        screen = screen_of(lab, random_moves(lab, f"{root.name} {seed}"), root, seed)
-        assert text_of(screen, "failure") == "", screen.test
-        keys = [each.key for each in elements(screen.tree)]
-        assert len(keys) == len(set(keys))
+        name = f"{root.name} {seed}"
+        moves = with_message_faults(random_moves(lab, name), flights if seed % 2 else [], name)
+        recording = play(lab, moves, root, seed, **random_options(lab, name))
+        assert recording.stop is None or recording.stop.kind == "limit", recording.moves
+        flights = recording.flights

@@ -1,65 +1,121 @@
-"""The engine: time, limits, typed text, failures and saved tests."""
+"""The core: time, single messages, limits, typed text, failures, fields and the files that a game writes."""
 
 import ast
+import re
 import shutil
 from random import Random
 
+import msgspec
 import pytest
 
 from autograder.play import replay as engine
-from autograder.play.replay import MAX_MOVES, Request, game_of, playable_labs, replay
+from autograder.play import stage
+from autograder.play.goals import Goal
+from autograder.play.replay import Request, answer, game_of, playable_labs, record
+from autograder.play.run import MAX_MOVES
 from autograder.play.saved_test import format_move, source_of_test
-from autograder.play.screen import static_html
+from autograder.testing import GIVEN, Verdict, run_test
 from tests.mutants.mutants import SOLUTIONS
-from tests.play.games import NEXT, WAIT, elements, mutant_root, screen_of, text_of
+from tests.play.games import (
+    NEXT,
+    WAIT,
+    actors,
+    listed_messages,
+    mutant_root,
+    play,
+    reached,
+    said,
+    saved_test,
+)
 
 PUT = "put", "c1", "x", "a"
+REQUEST = "p1", "n1", "put"
+
+
+def edited_kv(folder, statement):
+    server = shutil.copytree(SOLUTIONS / "kv", folder / "kv") / "server.py"
+    server.write_text(f"{server.read_text()}\n{statement}\n")
+    return folder
+
+
+def fates(recording):
+    return [
+        (each.type, "lost" if each.is_lost else "arrived" if each.ended else "underway")
+        for each in recording.flights
+    ]
 
 
 def test_time_moves_only_on_request():
-    sent, arrived, ended = (screen_of("kv", [PUT, *[NEXT] * n]) for n in range(3))
-    assert "c1 → n1 put x=a, version 0 in flight" in text_of(sent, "log")
-    assert "no keys" in text_of(sent, "n1 state")
-    assert "x = a, version 1" in text_of(arrived, "n1 state")
-    assert "waiting" in text_of(arrived, "c1 state")
-    assert "succeeded" in text_of(ended, "c1 state")
-    assert "c1 → n1" not in text_of(ended, "log")
-
-
-def test_messages_stay_readable_while_time_runs():
-    log = text_of(replay(Request("kv", [PUT], runs=True), SOLUTIONS)[-1], "log")
-    assert (log.count("c1 → n1"), log.count("n1 → c1")) == (1, 1)
+    sent, arrived, ended = (fates(play("kv", [PUT, *[NEXT] * n])) for n in range(3))
+    assert sent == [("put", "underway")]
+    assert arrived == [("put", "arrived"), ("put_ok", "underway")]
+    assert ended == [("put", "arrived"), ("put_ok", "arrived")]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("lab", playable_labs())
-def test_pausing_at_any_frame_keeps_the_picture(lab):
-    frames = replay(Request(lab, [*game_of(lab).EXAMPLE[:-1]], runs=True), SOLUTIONS)
-    assert len({text_of(frame, "nodes") for frame in frames}) > 1
-    for frame in frames[::5]:
-        paused = screen_of(lab, frame.moves)
-        for key in ("clock", "nodes"):
-            assert text_of(paused, key) == text_of(frame, key)
+def test_cutting_a_game_short_changes_nothing_before_the_cut(lab):
+    """The stage relies on this when a new move continues from an earlier moment."""
+    whole = play(lab, game_of(lab).EXAMPLE)
+    waits = [(n, mark) for n, mark in enumerate(whole.marks) if whole.moves[n][0] == "wait"]
+    for n, mark in waits[-3:]:
+        cut = play(lab, [*whole.moves[:n], ("wait", (mark.end - mark.begin) // 2 / 1e6)])
+        assert cut.end == mark.begin + (mark.end - mark.begin) // 2
+        assert actors(cut) == actors(whole, cut.end)
+        assert cut.narration == [line for line in whole.narration if line.time <= cut.end]
+
+
+def test_dropped_message_never_arrives():
+    recording = play("kv", [PUT, ("drop_message", *REQUEST), ("wait", 0.02)])
+    assert fates(recording) == [("put", "lost")]
+    assert said(recording)[-1] == "The message from c1 to n1 is dropped"
+
+
+@pytest.mark.parametrize("held_for", [0.0, 0.02])
+def test_held_message_arrives_once_after_its_release(held_for):
+    held = [PUT, ("hold_message", *REQUEST), ("hold_message", *REQUEST), ("wait", held_for)]
+    assert fates(play("kv", held)) == [("put", "underway")]
+    released = play("kv", [*held, *[("release_message", *REQUEST)] * 2, ("wait", 0.03)])
+    assert fates(released) == [("put", "arrived"), ("put_ok", "arrived")]
+    assert released.flights[0].ended == released.flights[0].holds[1] + 2_500
+
+
+def test_held_message_can_be_overtaken_and_dropped():
+    moves = [PUT, ("hold_message", *REQUEST), WAIT, ("drop_message", *REQUEST), WAIT]
+    assert fates(play("kv", moves)) == [("put", "lost"), ("put", "arrived"), ("put_ok", "arrived")]
+
+
+def test_move_on_a_message_that_is_not_underway_does_nothing():
+    for verb in ("drop", "hold", "release"):
+        assert fates(play("kv", [PUT, (f"{verb}_message", *REQUEST, 1), WAIT]))[0][1] == "arrived"
+
+
+def test_only_a_repeated_exchange_of_the_same_call_is_routine():
+    assert len(listed_messages(play("kv", [("get", "c1", "x"), WAIT] * 2))) == 4
+    polling = play("lock", [("acquire", "c1"), WAIT, ("acquire", "c2"), ("wait", 3)])
+    assert sum(each.is_routine for each in polling.flights) > 10
+    assert len([each for each in listed_messages(polling) if "p2" in each]) == 2
 
 
 @pytest.mark.parametrize(
-    ("moves", "limit", "kept"),
-    [([("lose_reply", "c1")] * (MAX_MOVES + 5), "200 moves", 199), ([WAIT] * 95, "90 s", 89)],
+    ("moves", "limit", "end"),
+    [
+        ([("lose_reply", "c1"), ("wait", 0.1)] * (MAX_MOVES + 5), "200 moves", 20),
+        ([WAIT] * 95, "90 s", 90),
+        ([("wait", 1e300)], "90 s", 90),
+    ],
 )
-def test_limit_is_announced_and_can_be_undone(moves, limit, kept):
-    [screen] = replay(Request("kv", moves, runs=True), SOLUTIONS)
-    assert f"limit of {limit}" in text_of(screen, "notice")
-    enabled = {e.key for e in elements(screen.tree) if e.kind == "button" and not e.disabled}
-    assert enabled == {"undo", "reset", "save"}
-    assert screen.undo == kept
-    assert not screen_of("kv", moves[:kept]).is_over
+def test_limit_is_announced_and_keeps_the_moves(moves, limit, end):
+    recording = play("kv", moves)
+    assert recording.stop.kind == "limit"
+    assert f"limit of {limit}" in recording.stop.headline
+    assert (recording.moves, round(recording.end / 1e6)) == (moves, end)
 
 
 def test_too_many_events_are_a_limit_and_not_a_failure(monkeypatch):
-    monkeypatch.setattr(engine, "_MAX_EVENTS", 100)
-    screen = screen_of("lock", [("acquire", "c1"), ("acquire", "c2"), ("wait", 9)])
-    assert "limit of 100 events" in text_of(screen, "notice")
-    assert text_of(screen, "failure") == ""
+    monkeypatch.setattr(engine, "MAX_EVENTS", 100)
+    stop = play("lock", [("acquire", "c1"), ("acquire", "c2"), ("wait", 9)]).stop
+    assert (stop.kind, stop.headline) == ("limit", "The game has reached its limit of 100 events.")
 
 
 @pytest.mark.parametrize(
@@ -68,21 +124,32 @@ def test_too_many_events_are_a_limit_and_not_a_failure(monkeypatch):
         ((*PUT, "one"), "A version is a number"),
         ((*PUT, "9" * 30), "A version is a number"),
         (("get", "c1", "x" * 41), "at most 40 characters"),
-        (("rows",), "no move"),
+        (("picture",), "no move"),
+        ((), "no move"),
+        (("get", "c1"), "wrong arguments"),
+        (("wait", "1"), "wrong arguments"),
+        (("wait", -1), "wrong arguments"),
     ],
 )
 def test_invalid_move_is_refused_alone(move, problem):
-    screen = screen_of("kv", [PUT, move])
-    assert problem in text_of(screen, "notice")
-    assert screen.moves == [PUT]
-    assert not screen.is_over
+    recording = record(Request("kv", [PUT, move]), SOLUTIONS)
+    assert problem in recording.notice
+    assert (recording.moves, recording.stop) == ([PUT], None)
 
 
-@pytest.mark.parametrize("text", ["007", '"><img src=x>', "'); exit() #\\", "$x$ é"])
-def test_typed_text_stays_text(text):
-    screen = screen_of("kv", [("put", "c1", text, text, " 0 "), WAIT])
-    assert text_of(screen, "c1 state") == f"put({text!r}, {text!r}, 0) succeeded"
-    assert "<img" not in static_html(screen.tree)
+def test_no_stored_game_is_blamed_on_the_program():
+    random = Random(1)
+    names = [*game_of("kv").MOVES, "wait", "drop_message", "hold_message", "start", None, [], 3]
+    values = ["c1", "n1", "p1", "put", "", "0", 0, 1, -1, 0.5, True, None, [], {}]
+    for _ in range(30):
+        moves = [(random.choice(names), *random.choices(values, k=n % 5)) for n in range(20)]
+        options = {random.choice(["servers", ""]): random.choice(values)}
+        stop = record(Request("kv", moves, 1, options), SOLUTIONS).stop
+        assert stop is None or stop.kind == "error"
+
+
+def test_unknown_option_has_its_default():
+    assert record(Request("raft", options={"servers": 4}), SOLUTIONS).options["servers"] == 3
 
 
 def test_any_text_survives_in_a_saved_test():
@@ -93,36 +160,123 @@ def test_any_text_survives_in_a_saved_test():
 
 
 def test_saved_test_merges_repeated_moves():
-    source = source_of_test("kv", 1, [PUT, NEXT, NEXT, NEXT, WAIT, ("wait", 0.105)])
+    source = source_of_test("kv", 1, [PUT, NEXT, NEXT, NEXT, ("wait", 10), ("wait", 0.105001)])
     assert source.splitlines()[-4:] == [
         '    await game.put("c1", "x", "a")',
         "    for _ in range(3):",
         "        await game.next_message()",
-        "    await game.wait(1.105)",
+        "    await game.wait(10.105001)",
     ]
+
+
+@pytest.mark.slow
+def test_saved_test_repeats_the_run_with_its_options_and_held_messages():
+    [first, *_] = play("raft", [WAIT], servers=5).flights
+    route = first.src, first.dest, first.type
+    moves = [("wait", (first.sent + 900) / 1e6), ("hold_message", *route), WAIT]
+    recording = play("raft", [*moves, ("release_message", *route), WAIT], servers=5)
+    outcome = run_test(saved_test(recording), SOLUTIONS, seed=1, host="inline")
+    arrivals = [event.now for event in outcome.trace.events if event.kind == "deliver"]
+    assert outcome.verdict is Verdict.PASS
+    assert len(recording.flights[0].holds) == 2
+    assert arrivals == sorted(each.ended for each in recording.flights if each.ended)
 
 
 @pytest.mark.slow
 def test_edit_replays_the_moves_after_the_failure_too(tmp_path):
     root = mutant_root("kv/retry_without_maybe", tmp_path)
     moves = [("lose_reply", "c1"), PUT, WAIT, ("get", "c2", "x"), WAIT]
-    failed = screen_of("kv", moves, root)
-    assert "Stopped at move 3 of 5" in text_of(failed, "failure")
-    assert "c1 ran put in kv/clerk.py" in text_of(failed, "failure")
-    assert (failed.moves, failed.undo) == (moves, 2)
+    failed = play("kv", moves, root)
+    assert failed.stop.headline == "Stopped after move 2 of 3: a safety rule is broken."
+    assert "c1 ran put in kv/clerk.py" in re.sub("<[^>]*>", "", failed.stop.report)
+    assert failed.moves == moves
     shutil.copyfile(SOLUTIONS / "kv/clerk.py", root / "kv/clerk.py")
-    assert "got a, version 1" in text_of(screen_of("kv", moves, root), "c2 state")
+    fixed = play("kv", moves, root)
+    assert (fixed.stop, len(fixed.marks)) == (None, len(moves))
 
 
 @pytest.mark.parametrize(
-    ("statement", "key", "shown"),
+    ("statement", "shown"), [("1 / 0", "ZeroDivisionError"), ("def", "SyntaxError")]
+)
+def test_error_at_the_start_is_reported(statement, shown, tmp_path):
+    stop = play("kv", [], edited_kv(tmp_path, statement)).stop
+    assert stop.headline == "Stopped before the first move: the program failed."
+    assert shown in stop.report
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("lab", playable_labs())
+def test_stub_is_named_without_a_traceback(lab):
+    stop = play(lab, game_of(lab).EXAMPLE, GIVEN).stop
+    assert (stop.kind, stop.report) == ("stub", "")
+    assert stop.headline.startswith("Not written yet: ")
+
+
+def test_node_has_its_own_fields_and_timers_over_time():
+    moves = [WAIT, ("crash", "n1"), WAIT]
+    state = answer(Request("raft", moves, wants="fields", subject="n1"), SOLUTIONS)
+    assert [text for _, text in dict(state.fields)["_log.current_term"]] == ["0", "1", None]
+    [timer] = (versions for name, versions in state.timers if "election" in name)
+    assert all(0.2e6 < due - since < 1e6 for since, due in timer[:-1])
+    assert timer[-1] == (play("raft", moves).marks[1].begin, None)
+
+
+def test_client_has_the_fields_of_its_clerk():
+    state = answer(Request("kv", [PUT], wants="fields", subject="p1"), SOLUTIONS)
+    assert "'n1'" in [versions[-1][1] for _, versions in state.fields]
+    assert state.timers
+
+
+@pytest.mark.parametrize(
+    "statement",
     [
-        ("print('<hello>')", "log", "n1 prints <hello>"),
-        ("1 / 0", "failure", "ZeroDivisionError"),
-        ("def", "failure", "SyntaxError"),
+        "print('private')",
+        "KVServer.get.__code__ = (lambda self, request: 'private' / 0).__code__",
+        "raise NotImplementedError('private is not written yet')",
     ],
 )
-def test_output_and_errors_at_the_start_are_shown(statement, key, shown, tmp_path):
-    server = shutil.copytree(SOLUTIONS / "kv", tmp_path / "kv") / "server.py"
-    server.write_text(f"{server.read_text()}\n{statement}\n")
-    assert shown in text_of(screen_of("kv", [], tmp_path), key)
+def test_shared_page_reveals_nothing_of_the_program(statement, tmp_path):
+    root, moves = edited_kv(tmp_path, statement), [("get", "c1", "x"), WAIT]
+    assert b"private" in msgspec.json.encode(play("kv", moves, root))
+    page = answer(Request("kv", moves, wants="page"), root).text
+    assert "private" not in page
+    assert "server.py" not in page
+
+
+async def put_once(game, director):
+    await director.move(*PUT)
+    await director.until(lambda: game.cluster.history[0].returned, 1, "the put returns")
+    await director.move("get", "c2", "x")
+    await director.until(lambda: game.reached, 1, "the get returns")
+
+
+async def wait_in_vain(game, director):
+    await director.until(lambda: False, 1, "a miracle happens")
+
+
+def demonstration(script, monkeypatch, root=SOLUTIONS):
+    first, *others = game_of("kv").GOALS
+    monkeypatch.setattr(game_of("kv"), "GOALS", (Goal(*first[:3], script=script), *others))
+    return answer(Request("kv", [WAIT], wants="demonstration", subject=first.id), root)
+
+
+def test_demonstration_is_an_ordinary_list_of_moves(monkeypatch):
+    shown = demonstration(put_once, monkeypatch)
+    assert [name for name, *_ in shown.moves] == ["put", "wait", "get", "wait", "wait"]
+    assert reached(shown) == {shown.goals[0].id}
+    assert play("kv", shown.moves, seed=shown.seed) == shown
+
+
+def test_failed_demonstration_keeps_the_game_and_says_why(monkeypatch):
+    shown = demonstration(wait_in_vain, monkeypatch)
+    assert shown.moves == [WAIT]
+    assert "in vain until a miracle happens" in shown.notice
+
+
+@pytest.mark.parametrize("entry", ["player", "viewer"])
+def test_joined_script_has_no_imports_and_no_name_twice(entry):
+    script = stage.script(entry)
+    names = re.findall(r"^(?:async )?(?:function|class|const|let) (\w+)", script, re.M)
+    assert not re.search("^(import|export) ", script, re.M)
+    assert len(names) == len(set(names))
+    assert "</script" not in script

@@ -1,0 +1,291 @@
+"""The stage in a browser, behind the smallest possible host, and the file that Share writes."""
+
+import subprocess
+import sys
+from contextlib import contextmanager
+
+import pytest
+
+from autograder.catalog import REPOSITORY
+from autograder.play.replay import Request, answer, playable_labs
+from tests.mutants.mutants import SOLUTIONS
+from tests.play.games import WAIT, mutant_root
+from tests.report.conftest import Reader, launched
+
+browser = pytest.fixture(scope="module", name="browser")(launched)
+PANE, PHONE = (670, 685), (375, 667)  # the first is beside the editor on a laptop
+IS_SETTLED = """async () => {
+  await player.screen.lastAction;
+  await player.loading;
+  while (player.playhead.glide) await new Promise(requestAnimationFrame);
+}"""
+# Return the pairs of controls that cover each other, and those outside the stage.
+COLLISIONS = """() => {
+  const stage = document.querySelector(".play-stage").getBoundingClientRect();
+  const boxes = [...document.querySelectorAll(".play-disc, .play-status, .play-card .play-chip, .play-actions > *")]
+    .filter((each) => each.checkVisibility()).map((each) => [each.ariaLabel ?? each.textContent, each.getBoundingClientRect()]);
+  const overlap = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1;
+  const isOutside = (a) => a.left < stage.left - 10 || a.right > stage.right + 10 || a.top < stage.top - 6 || a.bottom > stage.bottom + 6;
+  return boxes.flatMap(([name, box], n) => [
+    ...(isOutside(box) ? [name] : []), ...boxes.slice(0, n).filter(([, other]) => overlap(box, other)).map(([other]) => `${name} / ${other}`),
+  ]);
+}"""
+
+
+@contextmanager
+def serving(root):
+    command = [sys.executable, "-m", "tests.play.stage_server", root]
+    with subprocess.Popen(command, cwd=REPOSITORY, stdout=subprocess.PIPE, text=True) as server:
+        try:
+            yield server.stdout.readline().strip()
+        finally:
+            server.kill()
+
+
+@pytest.fixture(scope="module")
+def address():
+    with serving(SOLUTIONS) as url:
+        yield url
+
+
+class Stage:
+    def __init__(self, page):
+        self.page = page
+
+    def open(self, url, lab="raft"):
+        self.page.goto(f"{url}?lab={lab}")
+        self.settle()
+        return self
+
+    def settle(self):
+        self.page.evaluate(IS_SETTLED)
+
+    def button(self, name):
+        return self.page.get_by_role("button", name=name, exact=True)
+
+    def press(self, *names):
+        for name in names:
+            self.button(name).click()
+            self.settle()
+
+    def type(self, *keys):
+        for key in keys:
+            self.page.keyboard.press(key)
+            self.settle()
+
+    def text(self, part):
+        return " ".join(
+            " ".join(self.page.locator(f".play-{part}:visible").all_inner_texts()).split()
+        )
+
+    def packets(self):
+        return sorted(self.page.locator(".play-packet").all_inner_texts())
+
+    @property
+    def seconds(self):
+        return float(self.text("clock").split()[0])
+
+    @property
+    def moves(self):
+        return [move for move in self.page.evaluate("player.game.moves") if move[0] != "wait"]
+
+    @property
+    def questions(self):
+        return self.page.evaluate("questions.length")
+
+
+@pytest.fixture
+def stage(browser):
+    size = dict(zip(("width", "height"), PANE, strict=True))
+    page, errors = browser.new_page(viewport=size, reduced_motion="reduce"), []
+    page.on("pageerror", lambda error: errors.append(error.stack))
+    yield Stage(page)
+    page.close()
+    assert errors == []
+
+
+def test_next_event_narrates_an_election_and_skips_heartbeats(stage, address):
+    stage.page.emulate_media(reduced_motion="no-preference")
+    stage.open(address).press("Next event")
+    assert stage.packets() == ["vote?", "vote?"]
+    stage.press("Next event", "Next event")
+    assert "n3 wins term 1" in stage.text("said")
+    stage.page.emulate_media(reduced_motion="reduce")
+    stage.press(*["Next event"] * 4)
+    assert stage.seconds < 1
+    assert "Nothing new happens" in stage.text("notice")
+    stage.page.locator(".play-log summary").click()
+    stage.press("+1 s")
+    assert "n3 → n1 RequestVote" in stage.text("lines")
+    assert "heartbeats, polls or repeats" in stage.text("lines")
+
+
+def test_rewinding_needs_no_python_and_a_move_continues_from_there(stage, address):
+    stage.open(address).press("+1 s", "Submit n3", "+1 s", "Crash n3", "+1 s")
+    asked, crashed = stage.questions, stage.text("night")
+    stage.type("Home")
+    assert (stage.seconds < 0.01, stage.text("chip")) == (True, "")
+    stage.type("End")
+    assert stage.text("night") == crashed
+    stage.type("Shift+ArrowLeft", "Shift+ArrowLeft", "ArrowRight", "ArrowLeft")
+    assert stage.questions == asked
+    assert "replaces 1 later move" in stage.text("notice")
+    moment = stage.seconds
+    stage.press("Isolate n1")
+    assert stage.moves == [["submit", "n3", "a"], ["isolate", "n1"]]
+    assert (stage.seconds, stage.page.locator(".play-mark").count()) == (moment, 2)
+    stage.press("Undo")
+    assert stage.moves == [["submit", "n3", "a"], ["crash", "n3"]]
+
+
+def test_timeline_can_be_dragged_but_not_into_the_future(stage, address):
+    stage.open(address).press("+1 s", "+1 s")
+    box, mouse = stage.page.get_by_role("slider").bounding_box(), stage.page.mouse
+    mouse.move(box["x"] + 0.4 * box["width"], box["y"] + 10)
+    mouse.down()
+    mouse.move(box["x"] + 0.2 * box["width"], box["y"] + 10)
+    assert 0.7 < stage.seconds < 1.1
+    mouse.move(box["x"] + 0.9 * box["width"], box["y"] + 10)
+    assert round(stage.seconds) == 2
+
+
+def test_reset_can_be_undone_and_a_reload_keeps_the_game(stage, address):
+    stage.open(address).page.get_by_label("servers").select_option("5 servers")
+    stage.press("+1 s", "Crash n5", "+1 s")
+    before = stage.text("night")
+    stage.press("Reset", "Reset")
+    assert (stage.moves, round(stage.seconds)) == ([], 0)
+    stage.press("Undo")
+    assert stage.text("night") == before
+    stage.page.wait_for_function("!player.storeTimer")
+    assert stage.open(address).text("night") == before
+
+
+def test_quick_clicks_keep_their_order(stage, address):
+    stage.open(address)
+    clicks = [
+        stage.button(name).element_handle() for name in [*["+1 s"] * 4, "Crash n1", "Crash n2"]
+    ]
+    stage.page.evaluate("(buttons) => buttons.forEach((each) => each.click())", clicks)
+    stage.settle()
+    assert stage.page.evaluate("player.game.moves") == [
+        ["wait", 4],
+        ["crash", "n1"],
+        ["crash", "n2"],
+    ]
+
+
+def test_message_can_be_held_released_and_dropped(stage, address):
+    def select(route):
+        stage.page.locator(f".play-packet[aria-label^='{route}: RequestVote']").focus()
+        stage.type("Enter")
+
+    stage.open(address).press("Next event")
+    select("n3 → n1")
+    stage.press("Hold")
+    select("n3 → n2")
+    stage.press("Drop", "+1 s")
+    assert stage.page.locator(".play-packet.is-held").inner_text() == "vote?"
+    assert "n3 wins term 1" not in stage.page.evaluate("String(player.recording.narration)")
+    stage.page.locator(".play-packet.is-held").click()
+    stage.press("Release", "+1 s")
+    assert stage.page.locator(".play-packet.is-held").count() == 0
+    assert [move[0] for move in stage.moves] == ["hold_message", "drop_message", "release_message"]
+
+
+def test_selected_node_shows_its_fields_and_timer_at_any_moment(stage, address):
+    stage.open(address).press("+1 s")
+    stage.page.locator(".play-disc", has_text="n3").click()
+    stage.page.locator(".play-values > div").first.wait_for()
+    assert "_roleLEADER" in stage.text("values")
+    asked = stage.questions
+    stage.type("Home")
+    assert "_roleFOLLOWER" in stage.text("values")
+    assert stage.text("timers").startswith("next timer in 46")
+    assert stage.questions == asked
+    stage.type("Escape")
+    assert stage.text("inspector") == ""
+
+
+def test_running_game_records_ahead_of_itself(stage, address):
+    stage.open(address).page.get_by_label("Speed").select_option("5 times faster")
+    stage.press("Run")
+    stage.page.wait_for_function("player.playhead.time > 4e6")
+    stage.press("Crash n3")
+    stage.page.wait_for_function(
+        "player.recording?.narration.some(([, text]) => text.includes('wins term 2'))"
+    )
+    stage.press("Pause", "Save as a test")
+    stage.page.wait_for_function("files.length")
+    assert 'await game.crash("n3")\n' in stage.page.evaluate("files[0].text")
+
+
+def test_typed_text_stays_text_and_enter_submits(stage, address):
+    stage.open(address, "kv").page.get_by_label("c1 value").fill("<img src=x> $x$")
+    stage.type("ArrowLeft", "Enter")
+    stage.press("+1 s")
+    stage.page.locator(".play-log summary").click()
+    assert stage.moves == [["put", "c1", "x", "<img src=x> $x$"]]
+    assert stage.page.locator("img").count() == 0
+    stage.page.get_by_label("c1 version").fill("one")
+    stage.type("Enter")
+    assert "A version is a number" in stage.text("notice")
+
+
+def test_failure_appears_only_when_time_reaches_it(stage, tmp_path):
+    with serving(mutant_root("kv/retry_without_maybe", tmp_path)) as url:
+        stage.open(url, "kv").page.locator(".play-actions button", has_text="reply").first.click()
+        stage.press("Put c1")
+        assert stage.text("failure") == ""
+        stage.press("+1 s")
+        assert "a safety rule is broken" in stage.text("said")
+        assert "kv/clerk.py" in stage.text("failure")
+        assert stage.button("Get c2").get_attribute("aria-disabled") == "true"
+        stage.type("ArrowLeft", "ArrowLeft")
+        assert stage.text("failure") == ""
+        assert stage.button("Get c2").get_attribute("aria-disabled") == "false"
+
+
+def test_show_me_reaches_its_challenge(stage, address):
+    stage.open(address).press("+1 s", "Crash n1", "Figure 8", "Hint")
+    assert stage.text("hint")
+    stage.press("Show me")
+    assert "✓" not in stage.text("goal")
+    stage.type("End")
+    assert "✓ Figure 8" in stage.text("goal")
+    stage.press("Undo")
+    assert stage.moves == [["crash", "n1"]]
+
+
+@pytest.mark.parametrize("lab", playable_labs())
+def test_game_fits_beside_the_editor_and_on_a_phone(stage, address, lab):
+    from axe_playwright_python.sync_playwright import Axe
+
+    stage.open(address, lab)
+    if lab == "raft":
+        stage.page.get_by_label("servers").select_option("5 servers")
+    stage.press("+1 s")
+    assert stage.page.evaluate(COLLISIONS) == []
+    assert stage.page.locator(".play").bounding_box()["height"] <= PANE[1]
+    stage.page.set_viewport_size(dict(zip(("width", "height"), PHONE, strict=True)))
+    assert stage.page.evaluate(COLLISIONS) == []
+    assert stage.page.evaluate("document.documentElement.scrollWidth") == PHONE[0]
+    if lab == "raft":
+        stage.page.locator(".play-disc", has_text="n2").click()
+        stage.press("Crash n2")
+        for scheme in ("light", "dark"):
+            stage.page.emulate_media(color_scheme=scheme)
+            found = Axe().run(stage.page, ".play").response["violations"]
+            assert [each["id"] for each in found if each["impact"] in ("serious", "critical")] == []
+
+
+def test_shared_file_plays_offline_and_keeps_text_as_text(browser, tmp_path):
+    moves = [WAIT, ("submit", "n3", "</script><script>hacked(1)</script>"), WAIT]
+    page = answer(Request("raft", moves, wants="page"), SOLUTIONS).text
+    with Reader(browser, tmp_path).opens(page) as watched:
+        shared = Stage(watched.page)
+        watched.page.get_by_text("wins term 1").wait_for(timeout=60_000)
+        watched.page.get_by_role("slider").press("End")
+        assert (round(shared.seconds), shared.text("actions")) == (2, "")
+        assert "</script" in shared.text("row")
+        assert watched.page.evaluate("ran") == []
