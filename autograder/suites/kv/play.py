@@ -3,68 +3,162 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
-from autograder.checkers import MAYBE
+from msgspec.structs import replace
+
+from autograder.checkers import MAYBE, Operation
 from autograder.checkers.labels import format_value
-from autograder.play.picture import Button, Chip, Row, color, latest
+from autograder.play.goals import Goal
+from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color
 from autograder.suites.kv.harness import start
-from autograder.suites.support.requests import MISMATCH
+from autograder.suites.support.requests import MISMATCH, MISSING
 from autograder.suites.support.store_game import StoreGame
-from autograder.suites.support.wire import Wire
+from autograder.suites.support.store_traffic import Exchange, StoreTraffic, key_table
+from autograder.testing import Message
+
+_CLIENTS = {"c1": Place(0, 14, "left"), "c2": Place(0, 86, "left")}
+_SERVER = Place(100, 50, "right")
+_LOSSES = {"request": "request from", "reply": "reply to"}
+
+
+class _Entry(NamedTuple):
+    """A key's value and version. The reply to a put has no version, so only a get confirms one."""
+
+    value: str
+    version: int
+    is_confirmed: bool
 
 
 class Game(StoreGame):
     """Your server, and two of your clerks, `c1` and `c2`."""
 
     MOVES = "get", "put", "lose_request", "lose_reply"
-    EXAMPLE = ("lose_reply", "c1"), ("put", "c1", "x", "a"), ("wait", 1)
-    LEGEND = "The version “auto” is the last one that the client has read or written."
+    EXAMPLE = (
+        ("put", "c1", "x", "a"),
+        ("wait", 1),
+        ("put", "c2", "x", "b"),
+        ("wait", 1),
+        ("lose_reply", "c1"),
+        ("wait", 0.5),
+        ("put", "c1", "x", "c"),
+        ("wait", 1.5),
+        ("get", "c1", "x"),
+        ("wait", 1),
+    )
+    GOALS = (
+        Goal(
+            "shared-value",
+            "Shared value",
+            "Put a value from one client, and get it from the other.",
+        ),
+        Goal(
+            "same-version",
+            "Same version",
+            "Let both clients put the same version of a key, so that one put is rejected.",
+            "Press Put on both clients. Each one starts at version 0.",
+        ),
+        Goal(
+            "maybe-applied",
+            "Maybe, applied",
+            "Lose the reply to a put, so that it raises Maybe although it was applied.",
+            "Press Lose reply and then Put, on a client that knows the key's current version.",
+        ),
+        Goal(
+            "maybe-not-applied",
+            "Maybe, not applied",
+            "Lose a put's request, so that it raises Maybe although it was not applied.",
+            "Press Lose request and Put on one client. Let the other client put before the retry.",
+        ),
+    )
+    LEGEND = (
+        "Version “auto” is the last one that the client has seen. "
+        "A stored version has a “?” until a get confirms it."
+    )
+    HEIGHT = 300
 
     async def _set_up(self) -> None:
         self._store = await start(self.cluster, 2)
         self._add_clerks(self._store.clerks)
+        self._entries: dict[str, _Entry] = {}
+        self._writers: dict[
+            tuple[str, int], str
+        ] = {}  # by key and the version that the put replaced
+        clients = {clerk.address: clerk.id for clerk in self._store.clerks}
+        self._traffic = StoreTraffic(self, self._say, self._store.server.id, clients)
+        self._traffic.on_reply = self._on_reply
 
     async def lose_request(self, client: str) -> None:
         """Lose the next request that a client sends."""
         address = self._clerks[client].address
         self._lose_next(f"request from {client}", lambda message: message.src == address)
+        self._say(f"The next request from {client} will be lost")
 
     async def lose_reply(self, client: str) -> None:
         """Lose the next reply that is sent to a client."""
         address = self._clerks[client].address
         self._lose_next(f"reply to {client}", lambda message: message.dest == address)
+        self._say(f"The next reply to {client} will be lost")
 
     def _check(self) -> None:
         self._store.check()
         self._store.audit_clerks()
 
-    def rows(self) -> Iterator[Row]:
+    def _on_reply(self, exchange: Exchange) -> None:
+        request, reply = exchange.request, exchange.reply
+        assert reply is not None
+        if reply.type == "put_ok":
+            self._entries[request.key] = _Entry(request.value, request.version + 1, False)
+            self._writers[request.key, request.version] = exchange.client
+        elif reply.type == "get_ok" and (reply.version > 0 or request.key in self._entries):
+            # A wrong server may return version 0 for a key that it does not store.
+            self._entries[request.key] = _Entry(reply.value, reply.version, True)
+        elif reply.code == MISSING and request.type == "get":
+            self._entries.pop(request.key, None)
+
+    def _after_call(self, call: Operation) -> None:
+        client, key = call.client, call.args[0]
+        traffic = self._traffic.calls.pop(client, None)
+        if call.name == "get":
+            if call.result and self._writers.get((key, call.result[1] - 1), client) != client:
+                self._reach("shared-value")
+        elif call.error == MISMATCH:
+            if self._writers.get((key, call.args[2]), client) != client:
+                self._reach("same-version")
+        elif call.error == MAYBE and traffic:
+            self._say(
+                f"It was {'' if traffic.is_applied else 'not '}applied, but {client} cannot know",
+                "bad",
+            )
+            if traffic.is_applied and traffic.lost_reply:
+                self._reach("maybe-applied")
+            elif not traffic.is_applied and traffic.lost_request:
+                self._reach("maybe-not-applied")
+
+    def picture(self) -> Iterator[Actor | Row]:
+        for client, place in _CLIENTS.items():
+            yield self._lossy_client(client, place)
         server = self._store.server.id
-        entries: dict[str, Chip] = {}
-        for call, reply in Wire(self.cluster, server).replies:
-            if reply.type in ("put_ok", "get_ok"):
-                known = reply if reply.type == "get_ok" else call.body
-                version = known.version + (reply.type == "put_ok")
-                text = f"{format_value(call.body.key)} = {format_value(known.value)}"
-                entries[call.body.key] = Chip(f"{text}, version {version}", color(version))
-        status = "server, according to its replies" if entries else "server, with no keys yet"
-        yield self._lossy_client("c1")
-        yield Row(server, status, latest([*entries.values()], 6))
-        yield self._lossy_client("c2")
+        yield Actor(server, "server", _SERVER, links=[*_CLIENTS])
+        chips = {key: _chips(entry) for key, entry in self._entries.items()}
+        yield from key_table(f"keys, according to {server}'s replies", chips)
 
-    def _lossy_client(self, client: str) -> Row:
-        losses = {"request": f"request from {client}", "reply": f"reply to {client}"}
-        armed = [kind for kind, name in losses.items() if self._will_lose(name)]
-        buttons = (Button(f"Lose next {k}", f"lose_{k}", k not in armed) for k in losses)
-        row = self._client_row(client, *buttons)
-        return row._replace(
-            chips=[*row.chips, *(Chip(f"will lose a {k}", "open bad") for k in armed)]
+    def _lossy_client(self, client: str, place: Place) -> Actor:
+        armed = [kind for kind, name in _LOSSES.items() if self._will_lose(f"{name} {client}")]
+        buttons = (Button(f"Lose {kind}", f"lose_{kind}", kind not in armed) for kind in _LOSSES)
+        actor = self._client(client, place, *buttons)
+        if not armed:
+            return actor
+        warning = Chip(
+            f"will lose a {armed[0]}" if len(armed) == 1 else "will lose both", "open bad"
         )
+        return replace(actor, chips=[*actor.chips, warning])
 
-    def goals(self) -> dict[str, bool]:
-        has_read = any(each.client == "c2" and each.result for each in self.cluster.history)
-        return {
-            "put a value, and get it from c2.": has_read,
-            "let both clients put the same version, so that one loses.": self._has_raised(MISMATCH),
-            "make a put end in Maybe. Was it applied?": self._has_raised(MAYBE),
-        }
+    def describe(self, message: Message) -> Label | None:
+        return self._traffic.label(message)
+
+
+def _chips(entry: _Entry) -> list[Chip]:
+    look = color(entry.version)
+    version = Chip(f"version {entry.version}", look if entry.is_confirmed else "unconfirmed")
+    return [Chip(format_value(entry.value), f"{look} done"), version]

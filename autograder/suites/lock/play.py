@@ -2,42 +2,113 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Awaitable, Callable, Iterator
 
-from autograder.checkers.labels import format_value
+from autograder.checkers import MAYBE
+from autograder.checkers.labels import format_value, join_names
 from autograder.play import game
-from autograder.play.picture import Button, Chip, Row, color
+from autograder.play.goals import Goal
+from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color
 from autograder.suites.lock.critical_sections import Client, start_resending
 from autograder.suites.support.fake_store import Put
+from autograder.suites.support.store_traffic import Exchange, StoreTraffic, key_table
 from autograder.testing import Message
 
 _NAME = "printer"
+_CLIENTS = {"c1": Place(0, 5, "left"), "c2": Place(0, 50, "left"), "c3": Place(0, 95, "left")}
+_COLORS = {client: color(number) for number, client in enumerate(_CLIENTS, 1)}
+_STORE = Place(100, 50, "right")
 
 
 class Game(game.Game):
     """Three clients, `c1` to `c3`, that compete for your lock on the tests' own store."""
 
     MOVES = "acquire", "release", "lose_reply", "crash"
-    EXAMPLE = ("acquire", "c1"), ("acquire", "c2"), ("wait", 1)
-    LEGEND = "“Lose reply” drops the reply to the client's next put, so that the put raises Maybe."
+    EXAMPLE = (
+        ("acquire", "c1"),
+        ("wait", 0.5),
+        ("acquire", "c2"),
+        ("wait", 1.5),
+        ("lose_reply", "c2"),
+        ("wait", 0.5),
+        ("release", "c1"),
+        ("wait", 1.5),
+    )
+    GOALS = (
+        Goal(
+            "handover",
+            "Hand over",
+            "Pass the lock from one client to another.",
+            "Press Acquire on two clients, and then Release on the holder.",
+        ),
+        Goal(
+            "lost-reply",
+            "Lost reply",
+            "Lose the reply to a put. How does your lock find out what happened?",
+            "Press Lose reply and then Acquire, while the lock is free.",
+        ),
+        Goal(
+            "dead-holder",
+            "Dead holder",
+            "Crash the holder, and let another client wait for the lock. How long will it wait?",
+        ),
+    )
+    LEGEND = (
+        "Dots are polls. “Lose reply” drops the reply to the client's next put, which raises Maybe."
+    )
+    HEIGHT = 300
 
     async def _set_up(self) -> None:
         self._store, self._sections = await start_resending(self.cluster, 3)
+        clients = {each.member.id: each.id for each in self._sections.clients}
+        self._traffic = StoreTraffic(self, self._say, "The store", clients)
+        self._traffic.on_reply, self._traffic.on_receipt = self._on_reply, self._on_receipt
+        self._keys: dict[str, list[Chip]] = {}
+        self._writers: dict[tuple[str, int], str] = {}  # by key and version
+        self._running: dict[str, str] = {}  # the method that each busy client is in
+        self._holders: set[str] = set()  # a wrong lock can have two
+        self._last_holder = ""
+        self._in_doubt: set[str] = set()  # the clients whose latest reply was Maybe, after a loss
+        self._picture: list[Actor | Row] = []
+        self._drawn = -1  # the length of the narration at that picture
 
     async def acquire(self, client: str) -> None:
         """Start an `acquire`, unless the client holds the lock."""
         handle = self._sections.client(client)
 
         async def call() -> None:
-            if self._sections.holder(_NAME) is not handle:
+            if self._sections.holder(_NAME) is handle:
+                self._say(f"{client} already holds the lock")
+                return
+            if not self._begin(handle, "acquire"):
+                return
+            self._note_dead_holder()
+            try:
                 await self._sections.enter(handle, _NAME)
+            finally:  # also if the critical section has refused a second holder
+                self._note_holder(handle)
+            self._end(client)
+            if self._last_holder not in ("", client):
+                self._reach("handover")
+            self._last_holder = client
 
-        await self._call(client, call)
+        await self._start_call(handle, "acquire", call)
 
     async def release(self, client: str) -> None:
         """Start a `release`, even if the client does not hold the lock."""
-        if (handle := self._sections.client(client)).member.running:
-            await self._call(client, lambda: self._sections.release(handle, _NAME))
+        handle = self._sections.client(client)
+
+        async def call() -> None:
+            if not self._begin(handle, "release"):
+                return
+            await self._sections.release(handle, _NAME)
+            self._say(f"{client}'s release returns")
+            self._end(client)
+
+        if handle.member.running:
+            await self._start_call(handle, "release", call)
+        else:
+            self._say(f"{client} has crashed, so it cannot call release")
 
     async def lose_reply(self, client: str) -> None:
         """Lose the reply to a client's next put."""
@@ -47,35 +118,108 @@ class Game(game.Game):
             return message.dest == address and isinstance(self._store.requests[-1].request, Put)
 
         self._lose_next(f"reply to a put of {client}", answers_put)
+        self._say(f"The reply to {client}'s next put will be lost")
 
     async def crash(self, client: str) -> None:
         """Crash a client for good."""
-        await self.cluster.crash(self._sections.client(client).member)
+        member = self._sections.client(client).member
+        if not member.running:
+            self._say(f"{client} has already crashed")
+            return
+        await self.cluster.crash(member)
+        self._running.pop(client, None)
+        self._say(f"{client} crashes{' with the lock' if client in self._holders else ''}", "bad")
+        if client in self._holders:
+            self._note_dead_holder()
 
-    def rows(self) -> Iterator[Row]:
-        clients = self._sections.clients
-        writers = {each.member.id: (each.id, color(n)) for n, each in enumerate(clients, 1)}
-        chips: dict[str, Chip] = {}
-        for each in self._store.requests:
-            if each.applied and isinstance(put := each.request, Put):
-                writer, look = writers[each.client]
-                text = f"{put.key} = {format_value(put.value)}, version {put.version + 1}, put by {writer}"
-                chips[put.key] = Chip(text, look)
-        yield Row(self._store.id, "stores" if chips else "has no keys yet", [*chips.values()][-3:])
-        yield from (self._client_row(each, color(n)) for n, each in enumerate(clients, 1))
+    async def _start_call(
+        self, client: Client, name: str, call: Callable[[], Awaitable[None]]
+    ) -> None:
+        if not self._is_idle(client.id):
+            self._say(f"{client.id}'s {name} waits for its earlier call")
+        await self._call(client.id, call)
 
-    def _client_row(self, client: Client, look: str) -> Row:
-        # The history also shows a second holder, whom the critical section has refused.
-        calls = [each for each in self.cluster.history if each.client == client.id][-1:]
-        holds = any(c.name == "acquire" and c.returned and c.error is None for c in calls)
-        is_up = client.member.running
-        is_ready = is_up and self._is_idle(client.id)
-        status, look = ("holds the lock", f"{look} leader") if holds else ("idle", look)
+    def _begin(self, client: Client, method: str) -> bool:
+        """Narrate the start of a call, and return whether the client can make it."""
+        if not client.member.running:
+            self._say(f"{client.id} has crashed, so it cannot call {method}")
+            return False
+        is_stray = method == "release" and client.id not in self._holders
+        self._say(f"{client.id} calls {method}{' without the lock' if is_stray else ''}")
+        self._running[client.id] = method
+        self._holders.discard(client.id)
+        return True
+
+    def _end(self, client: str) -> None:
+        self._running.pop(client, None)
+        self._traffic.calls.pop(client, None)
+        self._settle_doubt(client)
+
+    def _note_holder(self, client: Client) -> None:
+        if client.id not in self._running:
+            return
+        call = self.cluster.history.last(client.id)
+        if call.returned is not None and call.error is None:
+            others = sorted(self._holders)
+            also = f", although {others[0]} holds it" if others else ""
+            self._say(f"{client.id} acquires the lock{also}", "bad" if others else "good")
+            self._holders.add(client.id)
+            del self._running[client.id]
+
+    def _note_dead_holder(self) -> None:
+        holder = self._sections.holder(_NAME)
+        waiters = sorted(each for each, method in self._running.items() if method == "acquire")
+        if holder and not holder.member.running and waiters:
+            self._say(f"{join_names(waiters)} must wait, but {holder.id} can never release", "bad")
+            self._reach("dead-holder")
+
+    def _settle_doubt(self, client: str) -> None:
+        if client in self._in_doubt:
+            self._in_doubt.remove(client)
+            self._reach("lost-reply")
+
+    def _on_reply(self, exchange: Exchange) -> None:
+        if exchange.reply and exchange.reply.type == "put_ok":
+            put, writer = exchange.request, exchange.client
+            look = _COLORS[writer]
+            self._writers[put.key, put.version + 1] = writer
+            self._keys[put.key] = [
+                Chip(format_value(put.value), f"{look} done"),
+                Chip(f"version {put.version + 1}", look),
+                Chip(f"put by {writer}", "more"),
+            ]
+
+    def _on_receipt(self, exchange: Exchange) -> None:
+        client, reply = exchange.client, exchange.reply
+        assert reply is not None
+        if writer := self._writers.get((exchange.request.key, reply.version)):
+            source = "its own put" if writer == client else f"{writer}'s put"
+            self._say(f"{client} reads version {reply.version}, from {source}")
+        if reply.code != MAYBE:
+            self._settle_doubt(client)
+        elif exchange.call.lost_reply:
+            self._in_doubt.add(client)
+
+    def picture(self) -> Iterator[Actor | Row]:
+        # Most events are polls, which change nothing. Every change has a sentence.
+        if self._drawn != len(self.narration):
+            self._drawn = len(self.narration)
+            store = Actor(self._store.id, "versioned store", _STORE, links=[*_CLIENTS])
+            clients = map(self._client, self._sections.clients)
+            self._picture = [*clients, store, *key_table("keys in the store", self._keys)]
+        return iter(self._picture)
+
+    def _client(self, client: Client) -> Actor:
+        is_up, holds = client.member.running, client.id in self._holders
+        status, look = "idle", _COLORS[client.id]
         if not is_up:
             status, look = "crashed with the lock" if holds else "crashed", "down"
-        elif calls and calls[0].returned is None:
-            status = f"waiting in {calls[0].name}…"
-        will_lose = self._will_lose(f"reply to a put of {client.id}")
+        elif holds:
+            status, look = "holds the lock", f"{look} leader"
+        elif method := self._running.get(client.id):
+            status = f"waiting in {method}…"
+        is_ready = is_up and client.id not in self._running
+        will_lose = is_up and self._will_lose(f"reply to a put of {client.id}")
         buttons = (
             Button("Acquire", "acquire", is_ready and not holds),
             Button("Release", "release", is_ready),
@@ -83,14 +227,8 @@ class Game(game.Game):
             Button("Crash", "crash", is_up),
         )
         chips = [Chip("will lose a reply", "open bad")] if will_lose else []
-        return Row(client.id, status, chips, buttons, f"client {look}", client.member.id)
+        place, address = _CLIENTS[client.id], client.member.id
+        return Actor(client.id, status, place, chips, buttons, f"client {look}", address=address)
 
-    def goals(self) -> dict[str, bool]:
-        holder, holders = self._sections.holder(_NAME), {w.client for w in self._sections.waits}
-        has_doubted = self._store.maybes_sent > 0
-        is_orphaned = holder is not None and not holder.member.running
-        return {
-            "pass the lock from one client to another.": len(holders) > 1,
-            "lose a put's reply. How does your lock find out what happened?": has_doubted,
-            "crash the holder. How long will the others wait?": is_orphaned,
-        }
+    def describe(self, message: Message) -> Label | None:
+        return self._traffic.label(message)

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from autograder.suites.mapreduce import requirements as req
 from autograder.testing import Member
+from labs.node.hosts.control import Note
 
 
 class Call(NamedTuple):
@@ -62,8 +63,13 @@ def read_arguments(
 
 
 def _parse_lines(member: Member, nonce: str) -> Iterator[Line]:
+    return parse_notes(member.log, nonce)
+
+
+def parse_notes(notes: Iterable[Note], nonce: str) -> Iterator[Line]:
+    """Yield the beginnings and ends of calls in a part of a worker's output."""
     prefixes = f"@{nonce} begin ", f"@{nonce} end "
-    for note in member.log:
+    for note in notes:
         if note.kind == "out" and note.text.startswith(prefixes):
             try:
                 _, event, kind, name = note.text.split(" ", 3)

@@ -139,7 +139,7 @@ class Wire:
                 if event.kind == "drop":
                     call.lost = True
                 elif event.message.in_reply_to is not None:
-                    call.received.append((event.now, _decode(event.message)))
+                    call.received.append((event.now, decode_body(event.message)))
                 elif call.arrived is None:
                     call.arrived = event.now
 
@@ -147,14 +147,14 @@ class Wire:
         if message.in_reply_to is None:
             history, index = self.cluster.history, message.operation
             operation = history[index] if index is not None and 0 <= index < len(history) else None
-            new = Call(message, _decode(message), now, operation)
+            new = Call(message, decode_body(message), now, operation)
             self._by_number[message.number] = self._by_id[message.src, message.msg_id] = new
             self.calls.append(new)
         elif call := self._by_id.get((message.dest, message.in_reply_to)):
             self._by_number[message.number] = call
             call.answered = call.answered or now
             if message.src == self.server:
-                self.replies.append((call, reply := _decode(message)))
+                self.replies.append((call, reply := decode_body(message)))
                 call.error_text = str(message.body.get("text", "")) if reply.code else ""
 
     def sent_during(self, operation: Operation) -> list[Call]:
@@ -231,7 +231,8 @@ def _ms(microseconds: float) -> str:
     return f"{microseconds / 1000:.1f} ms"
 
 
-def _decode(message: Message) -> Body:
+def decode_body(message: Message) -> Body:
+    """Return the fields of a request or a reply."""
     try:
         return msgspec.json.decode(message.line, type=_Envelope).body
     except DECODE_ERRORS:

@@ -1,0 +1,211 @@
+"""The messages between a game's clients and its one store: their labels, narration and fate.
+
+An exchange is a *poll* if the same call has already had the same reply to the same request. That also
+covers a lock that polls with several requests in turn. A lost message or a new `Maybe` starts the count
+again, so that the requests with which a client recovers are always shown.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from autograder.checkers import MAYBE
+from autograder.checkers.labels import counted, format_value
+from autograder.play.game import Game
+from autograder.play.picture import Chip, Label, Row
+from autograder.suites.support.wire import Body, decode_body
+from autograder.testing import Event, Message
+
+_SHOWN_ATTEMPTS = 10  # later ones are routine, as with a timeout that is shorter than a round trip
+_SHOWN_KEYS = 3
+_LONGEST_WORD = 6  # characters of a key or value on a traveling message
+
+
+@dataclass
+class CallTraffic:
+    """The fate of one call's messages so far.
+
+    Attributes:
+        lost_request: Whether one of its puts was lost on the way to the store.
+        lost_reply: Whether the reply to one of its puts was lost.
+        is_applied: Whether the store has acknowledged one of its puts.
+        replies: The replies that it has received to each request.
+        unanswered: Its latest exchange, until a reply arrives.
+    """
+
+    lost_request: bool = False
+    lost_reply: bool = False
+    is_applied: bool = False
+    replies: dict[Body, set[Body]] = field(default_factory=dict)
+    unanswered: Exchange | None = None
+
+
+@dataclass
+class Exchange:
+    """A request, and its reply once the store has sent one. A retry's `attempt` is above 1."""
+
+    client: str
+    call: CallTraffic
+    request: Body
+    attempt: int
+    is_routine: bool
+    reply: Body | None = None
+
+
+class StoreTraffic:
+    """A trace watcher that narrates lost messages, retries and the outcomes of puts.
+
+    Args:
+        game: The game.
+        say: The game's function that adds a sentence and its look to the narration.
+        store: The store's name at the start of a sentence.
+        clients: The ID of each client, by its address.
+
+    Attributes:
+        calls: The traffic of each client's current call. The game removes it when the call ends.
+        on_reply: A function to call when the store sends a reply that is not routine.
+        on_receipt: A function to call when the client receives such a reply.
+    """
+
+    def __init__(
+        self, game: Game, say: Callable[[str, str], None], store: str, clients: Mapping[str, str]
+    ) -> None:
+        self.calls: dict[str, CallTraffic] = defaultdict(CallTraffic)
+        self.on_reply: Callable[[Exchange], None] = lambda _: None
+        self.on_receipt: Callable[[Exchange], None] = lambda _: None
+        self._game, self._say, self._store, self._clients = game, say, store, clients
+        self._by_id: dict[tuple[str, int | None], Exchange] = {}
+        self._by_number: dict[int, Exchange] = {}
+        self._labels: dict[tuple[Body, Body | None, int, bool], Label] = {}
+        game.cluster.trace.watchers.append(self._follow)
+
+    def label(self, message: Message) -> Label | None:
+        """Return the label of a get, a put or a reply to one."""
+        if (exchange := self._by_number.get(message.number)) is None:
+            return None
+        reply = None if message.in_reply_to is None else exchange.reply
+        key = exchange.request, reply, exchange.attempt, exchange.is_routine
+        if key not in self._labels:
+            self._labels[key] = _reply_label(exchange, reply) if reply else _request_label(exchange)
+        return self._labels[key]
+
+    def _follow(self, event: Event) -> None:
+        if (message := event.message) is None:
+            return
+        is_request = message.in_reply_to is None
+        if event.kind == "send":
+            self._send_request(message) if is_request else self._send_reply(message)
+        elif exchange := self._by_number.get(message.number):
+            if event.kind == "drop":
+                self._lose(message, exchange)
+            elif exchange.reply and not is_request:
+                self._receive(exchange, exchange.reply)
+
+    def _send_request(self, message: Message) -> None:
+        client, request = self._clients.get(message.src), decode_body(message)
+        if client is None or request.type not in ("get", "put"):
+            return
+        call = self.calls[client]
+        last = call.unanswered
+        attempt = last.attempt + 1 if last and last.request == request else 1
+        is_routine = request in call.replies if attempt == 1 else attempt > _SHOWN_ATTEMPTS
+        exchange = call.unanswered = Exchange(client, call, request, attempt, is_routine)
+        self._by_id[message.src, message.msg_id] = self._by_number[message.number] = exchange
+        if attempt > 1 and not is_routine:
+            self._say(f"{client} has no reply, so it sends the {request.type} again", "")
+
+    def _send_reply(self, message: Message) -> None:
+        if (exchange := self._by_id.pop((message.dest, message.in_reply_to), None)) is None:
+            return
+        self._by_number[message.number] = exchange
+        reply = exchange.reply = decode_body(message)
+        is_new = exchange.attempt == 1 and reply not in exchange.call.replies.get(
+            exchange.request, ()
+        )
+        if is_new or reply.type == "put_ok":
+            exchange.is_routine = False
+        if exchange.is_routine:
+            return
+        if exchange.request.type == "put":
+            exchange.call.is_applied |= reply.type == "put_ok"
+            self._narrate_put(exchange, reply)
+        self.on_reply(exchange)
+
+    def _narrate_put(self, exchange: Exchange, reply: Body) -> None:
+        put = f"{exchange.client}'s {'put' if exchange.attempt == 1 else 'retry'}"
+        if reply.type == "put_ok":
+            self._say(f"{self._store} applies {put}", "good")
+        elif reply.code == MAYBE:
+            self._say(f"{self._store} rejects {put}, so the put raises Maybe", "bad")
+        elif reply.code is not None:
+            self._say(f"{self._store} rejects {put} with {reply.name}", "bad")
+
+    def _receive(self, exchange: Exchange, reply: Body) -> None:
+        call = exchange.call
+        if call.unanswered and call.unanswered.request == exchange.request:
+            call.unanswered = None
+        if not exchange.is_routine:
+            if reply.code == MAYBE:
+                call.replies = {
+                    e: replies for e, replies in call.replies.items() if e.type == "put"
+                }
+            self.on_receipt(exchange)
+        call.replies.setdefault(exchange.request, set()).add(reply)
+
+    def _lose(self, message: Message, exchange: Exchange) -> None:
+        recipient = self._game.cluster.members.get(message.dest)
+        if recipient and not recipient.running:
+            return
+        call, is_request = exchange.call, message.in_reply_to is None
+        call.replies.clear()
+        exchange.is_routine = False
+        if exchange.request.type == "put":
+            call.lost_request |= is_request
+            call.lost_reply |= not is_request
+        if message.number not in self._game.in_flight.dropped:  # that move has its own sentence
+            request = f"{exchange.client}'s {exchange.request.type}"
+            self._say(
+                f"{request} is lost" if is_request else f"The reply to {request} is lost", "bad"
+            )
+
+
+def key_table(title: str, keys: Mapping[str, Sequence[Chip]]) -> Iterator[Row]:
+    """Yield a row for each of the newest keys, and one that counts the others."""
+    if hidden := len([*keys][:-_SHOWN_KEYS]):
+        yield Row(title, "…", [Chip(counted(hidden, "older key"), "more")])
+    for key in [*keys][-_SHOWN_KEYS:]:
+        yield Row(title, format_value(key), keys[key])
+    if not keys:
+        yield Row(title, "", [Chip("none", "more")])
+
+
+def _request_label(exchange: Exchange) -> Label:
+    request = exchange.request
+    text, detail = (
+        f"{request.type} {_word(request.key, 8)}",
+        f"{request.type} {format_value(request.key)}",
+    )
+    if request.type == "put":
+        is_short = len(request.key) <= _LONGEST_WORD
+        text = f"{text}={_word(request.value)}" if is_short else f"put {_word(request.value)}"
+        detail += f" = {format_value(request.value)} at version {request.version}"
+    if exchange.attempt > 1:
+        text, detail = f"retry {text}", f"{detail}, attempt {exchange.attempt}"
+    return Label(text, detail, "ballot" if exchange.attempt > 1 else "request", exchange.is_routine)
+
+
+def _reply_label(exchange: Exchange, reply: Body) -> Label:
+    if reply.type == "get_ok":
+        text = f"{_word(reply.value)}, v{reply.version}"
+        detail = f"{format_value(exchange.request.key)} = {format_value(reply.value)}"
+        return Label(text, f"{detail} at version {reply.version}", "ok", exchange.is_routine)
+    if reply.type == "put_ok":
+        return Label("ok", "ok, the put is applied", "ok", exchange.is_routine)
+    return Label(reply.name, reply.name, "refusal", exchange.is_routine)
+
+
+def _word(text: str, longest: int = _LONGEST_WORD) -> str:
+    """Abbreviate a key or a value, such as a lock's random ID, for a traveling message."""
+    return format_value(text) if len(text) <= longest else f"{text[: longest - 2]}…"
