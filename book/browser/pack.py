@@ -35,6 +35,7 @@ PARTS = (
 LEFT_OUT = ("cli", "course", "services")
 UNUSED_FILES = (
     "*.ipynb", "*.md", "*.proto", "*.pyi", "checkoff.toml", "steps.json",
+    "suites/*/recordings/*.json",  # a workspace fetches one when it shows it
     # Only commands import these.
     "__main__.py", "report/terminal.py", "grading/debugger.py",
     "notebook/nbval_support.py", "hosts/stdio.py",

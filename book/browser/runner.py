@@ -82,22 +82,23 @@ def run_exploration(
         send("diagram", diagram)
 
 
-def run_game(request: str, files: Mapping[str, str], is_typing: bool, send: Send) -> bool | None:
-    """Replay a game on the reader's files, and send its "screens". Return None if it has stopped.
+def run_game(request: str, files: Mapping[str, str], send: Send) -> bool | None:
+    """Send the "answer" to a `replay.Request` as JSON. Return None if the game has stopped."""
+    from autograder.play.recording import Recording
+    from autograder.play.replay import Request, answer
 
-    While the reader `is_typing`, code with a syntax error gets no screens instead of a report.
-    """
-    from autograder.play.replay import Request, replay
-
-    game = msgspec.json.decode(request, type=Request)
-    sources = (text for name, text in files.items() if name.startswith(f"{game.lab}/"))
-    if is_typing and not all(map(_parses, sources)):
-        return True
     _write_solutions(files)
     testing.forbid_debugger()
-    screens = replay(game, SOLUTIONS)
-    send("screens", msgspec.json.encode(screens).decode())
-    return None if screens[-1].is_over else True
+    result = answer(msgspec.json.decode(request, type=Request), SOLUTIONS)
+    send("answer", msgspec.json.encode(result).decode())
+    return None if isinstance(result, Recording) and result.stop else True
+
+
+def check_syntax(lab: str, files: Mapping[str, str], send: Send) -> bool:
+    """Send as an "answer" whether all files of a lab parse, in JSON."""
+    sources = (text for name, text in files.items() if name.startswith(f"{lab}/"))
+    send("answer", "true" if all(map(_parses, sources)) else "false")
+    return True
 
 
 def _parses(source: str) -> bool:

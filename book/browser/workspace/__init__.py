@@ -19,7 +19,8 @@ problems.js    groups the failed tests, with one line for each problem
 details.js     shows the selected test; log.js shows its log, and source.js its source
 advice.js      shows advice about the code, even on a pass
 banner.js      announces a finished step or lab
-play.js        the Play tab; play_screen.js displays its screens, and saved_test.js its test
+play.js        the Play tab, which hosts the stage (stage.js) of `autograder.play`
+replays.js     asks Python about the game; stored_game.js keeps it, and saved_test.js shows its test
 results.js     saves each test's latest result
 layout.js      resizes the columns, switches between the tabs, and sets the theme
 versions.js    keeps and restores earlier versions of a file
@@ -38,10 +39,15 @@ course reaches the others months later. The steps are those of `autograder/steps
 - It selects the first unfinished method that its text names. In a newly opened file, failing that, it
   selects the first unfinished one. After a reload, the cursor returns to its place instead.
 - Its cells with the tag `demo` get a button, and one with the tag `play` becomes a button that opens
-  the Play tab, as `?play` in the address does. Other cells are left out.
+  the Play tab. Other cells are left out.
 
 The sections "Finish the lab", "After you pass" and "What comes next" are the ending. It follows the steps
 in the checklist, and has all their tests.
+
+`?play` in the address, or in a link of a step, opens the Play tab, and `?play=GOAL` a challenge. With an
+untouched stub, the tab shows a stored recording of our solution, and Python is not loaded until it is
+needed. The ending of a finished lab opens the game running from its start, with the lab's `EXAMPLE` if
+the reader has made no move. A game is stored like a result, and is not exported.
 
 A result has a stamp: hashes of the lab's tests and of the workspace's files, with the files that they
 import. A test on the reader's own layers also covers those. A pass whose stamp no longer matches

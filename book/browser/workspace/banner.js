@@ -1,13 +1,15 @@
-// The banner above the tests, which announces a finished step or lab and offers the next action.
-import { element, link } from "../dom.js";
+// The banners above the tests and beside the game, which announce a finished step or lab and offer the next action.
+import { button, element, link } from "../dom.js";
+import { progressOf } from "../passes.js";
 import { runButton } from "../python.js";
+import { onChange } from "../storage.js";
 import { terminalNote } from "../terminal.js";
 import { count, lab, required, runnable, scored } from "./lab.js";
 import { inState, isUnfinished, unsolved } from "./results.js";
 
 /** @typedef {import("../passes.js").Progress} Progress */
 /** @typedef {{ id: string, title: string, tests: string[] }} Step */
-/** @typedef {{ text: string, next?: [string, string], rerun?: string[], terminal?: string[], isWarning?: boolean }} Banner */
+/** @typedef {{ text: string, next?: [string, string], rerun?: string[], terminal?: string[], offersGame?: boolean, isWarning?: boolean }} Banner */
 
 const box = /** @type {HTMLElement} */ (document.getElementById("finished"));
 /** @type {string[]} */
@@ -21,6 +23,11 @@ const counted = required(Object.keys(lab.tests));
 export const testsToConfirm = (progress) =>
   unsolved(counted, progress).length ? [] : counted.filter((name) => progress.old.has(name) || progress.released.has(name));
 
+/** @param {Progress} progress */
+export const isLabFinished = (progress) => !unsolved(counted, progress).length && !testsToConfirm(progress).length;
+
+const endingAddress = () => `${lab.play ? "?play" : ""}#${lab.ending.id}`;
+
 /**
  * @param {Step} step
  * @param {Progress} progress
@@ -29,10 +36,11 @@ export const testsToConfirm = (progress) =>
 function labBanner(step, progress) {
   const rerun = testsToConfirm(progress), terminal = inState(counted, progress, "terminal");
   if (rerun.length) return { text: "Some tests passed only with older code or tests.", rerun, isWarning: true };
-  const next = lab.ending && step !== lab.ending ? { title: "put it to work", address: `#${lab.ending.id}` } : lab.next;
+  const next = lab.ending && step !== lab.ending ? { title: "put it to work", address: endingAddress() } : lab.next;
   return {
     text: terminal.length ? "✓ You finished the lab in the browser." : "✓ You finished the lab.",
     terminal,
+    offersGame: Boolean(lab.play) && step === lab.ending,
     next: next && [`Next: ${next.title}`, next.address],
   };
 }
@@ -72,8 +80,19 @@ export function updateBanner(step, progress, isRunning, run) {
   box.hidden = !banner;
   box.replaceChildren();
   if (!banner) return;
-  const { text, next, rerun, terminal, isWarning } = banner;
+  const { text, next, rerun, terminal, offersGame, isWarning } = banner;
   const action = rerun ? runButton("Rerun them", () => run(rerun)) : next && link(...next);
   box.className = isWarning ? "warning" : "";
   box.append(element("p", "", text, terminal?.length ? terminalNote(terminal) : ""), action ? Object.assign(action, { className: "primary" }) : "");
+  if (offersGame) box.append(link("Watch it run", endingAddress()));
+}
+
+/** @param {() => void} share */
+export function setUpGameBanner(share) {
+  const banner = /** @type {HTMLElement} */ (document.getElementById("game-banner"));
+  const next = lab.next ? Object.assign(link(`Next: ${lab.next.title}`, lab.next.address), { className: "primary" }) : "";
+  banner.append(element("p", "", "✓ You finished the lab."), button("Share your game", share), next);
+  const update = () => (banner.hidden = !isLabFinished(progressOf(lab)));
+  update();
+  onChange(update);
 }

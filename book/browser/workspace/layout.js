@@ -8,11 +8,18 @@ const phone = matchMedia("(max-width: 860px)");
 const root = document.documentElement, prefersDark = matchMedia("(prefers-color-scheme: dark)");
 const paneTabs = [...byId("pane-tabs").querySelectorAll("[data-pane]")];
 
+// Change the address without loading it. It has `?play` while the Play tab is shown, so that a reload returns there.
+export function setAddress({ play = new URLSearchParams(location.search).get("play") ?? "", hash = location.hash } = {}) {
+  const query = document.body.dataset.pane !== "play" ? "" : play ? `?${new URLSearchParams({ play })}` : "?play";
+  history.replaceState(null, "", location.pathname + query + hash);
+}
+
 // Bring "step", "code", "tests" or "play" into view. A wide window always shows the code.
 export function showPane(name) {
   if (name === "code" && !phone.matches) return;
   const focused = document.activeElement.closest("main > section");
   document.body.dataset.pane = name;
+  setAddress();
   for (const tab of paneTabs) tab.setAttribute("aria-current", tab.dataset.pane === name);
   if (focused && !focused.offsetWidth) paneTabs.find((tab) => tab.dataset.pane === name).focus();
   dispatchEvent(new Event("panechange"));

@@ -4,11 +4,12 @@ import { progressOf } from "../passes.js";
 import { exclusively, startPython } from "../python.js";
 import { hasUnsavedFiles, loadFile, loadRecord, onChange, saveRecord } from "../storage.js";
 import { setUpBackup } from "./backup.js";
+import { isLabFinished, setUpGameBanner } from "./banner.js";
 import { openDialog } from "./dialog.js";
 import { currentOwnFile, restoreCursor, revealFunction, saveCursor, setUpFiles, showFilesOf } from "./files.js";
 import { byId, handout, lab, stepsAndEnding } from "./lab.js";
-import { setUpLayout, showPane } from "./layout.js";
-import { isPlaying, pause, replay, setUpPlay } from "./play.js";
+import { setAddress, setUpLayout, showPane } from "./layout.js";
+import { isPlaying, isStub, openGame, pause, replay, setUpPlay, shareGame } from "./play.js";
 import { isUnfinished } from "./results.js";
 import { namesInStep, setUpChecklist, showStep } from "./steps.js";
 import { runTests, setUpTests, showTestsOf } from "./tests.js";
@@ -25,7 +26,7 @@ const runShortcut = () => (isPlaying() ? replay() : runStep());
 
 function open(next) {
   step = next;
-  history.replaceState(null, "", `${location.pathname}#${step.id}`);
+  setAddress({ hash: `#${step.id}` });
   saveRecord(LAST_STEP, step.id);
   showStep(step, runTests);
   showTestsOf(step);
@@ -35,6 +36,30 @@ function open(next) {
 function initialStep() {
   const progress = progressOf(lab);
   return stepWithId(location.hash.slice(1)) ?? stepWithId(loadRecord(LAST_STEP)) ?? lab.steps.find((each) => isUnfinished(each, progress)) ?? stepsAndEnding.at(-1);
+}
+
+// Open the game at a challenge. Without one, the ending of a finished lab shows the reader's system at work.
+const play = (goal) => openGame({ goal, startsOver: !goal && step === lab.ending && isLabFinished(progressOf(lab)) });
+
+// Follow a link to this lab's game without loading the page, and Python, again.
+function followGameLink(event) {
+  const href = event.target.closest("a")?.getAttribute("href") ?? "", [page] = href.split("?");
+  if (!["", `workspace-${lab.name}.html`].includes(page) || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  const { searchParams, hash } = new URL(href, location.href), next = stepWithId(hash.slice(1));
+  if (!href || !searchParams.has("play")) return;
+  event.preventDefault();
+  if (next) open(next);
+  play(searchParams.get("play"));
+}
+
+function setUpGame() {
+  setUpPlay();
+  setUpGameBanner(shareGame);
+  addEventListener("click", followGameLink);
+  const goal = new URLSearchParams(location.search).get("play") ?? "";
+  const isNewVisit = performance.getEntriesByType("navigation")[0]?.type === "navigate";
+  if (isNewVisit && step === lab.ending && isLabFinished(progressOf(lab))) play(goal);
+  else if (isPlaying()) openGame({ goal });
 }
 
 function showSaved() {
@@ -75,16 +100,19 @@ function setUpCommands() {
 }
 
 setUpLayout();
-startPython();
+// A visitor who only watches the recorded games does not download Python.
+const startPythonIfNeeded = () => (isPlaying() && isStub()) || startPython();
+startPythonIfNeeded();
 if (await loadEditor()) {
   setUpChecklist();
   setUpFiles(runShortcut);
   setUpTests();
-  if (lab.play) setUpPlay();
   setUpCommands();
   setUpBackup();
   open(initialStep());
   restoreCursor(step);
+  if (lab.play) setUpGame();
+  if (isPlaying()) addEventListener("panechange", startPythonIfNeeded);
   document.addEventListener("visibilitychange", () => document.hidden && saveCursor(step));
   showSaved();
   onChange(showSaved);

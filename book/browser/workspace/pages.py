@@ -19,8 +19,9 @@ from autograder.catalog import LABS, SUITES, own_files
 from autograder.cluster.runner.decorators import Citation, citations_of, fallback_of
 from autograder.grading.tests import all_tests
 from autograder.main_path import MAIN_LABS, WARM_UP_PAGE, lab_label
-from autograder.play.replay import playable_labs
-from autograder.play.screen import STYLE, Frame, lay_out
+from autograder.play import stage
+from autograder.play.examples import example_path
+from autograder.play.replay import game_of, playable_labs
 from autograder.sanitize import script_json
 from book.browser.pack import SITE_DIRECTORY
 from book.browser.workspace.handout import anchors, render_handout, render_warm_up_handout
@@ -161,10 +162,15 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
     """Write the pages and their scripts into the site at `html`."""
     directory = html / SITE_DIRECTORY / HERE.name
     directory.mkdir(parents=True, exist_ok=True)
-    for file in (*SCRIPTS, STYLE):
+    for file in SCRIPTS:
         shutil.copyfile(file, directory / file.name)
+    (directory / "stage.js").write_text(stage.script("player") + "export { Player };\n", "utf-8")
+    (directory / "stage.css").write_text(stage.style(), "utf-8")
     template = Template((HERE / "page.html").read_text(encoding="utf-8"))
     for workspace in workspaces:
+        for goal, address in _recordings(workspace.lab).items():
+            (html / address).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(example_path(workspace.lab, goal), html / address)
         render = render_warm_up_handout if workspace.name == FIRST else render_handout
         page = template.substitute(
             title=escape(workspace.title),
@@ -214,13 +220,28 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
         "provided": {file: (labs / file).read_text("utf-8") for file in _provided(workspace, labs)},
         "steps": msgspec.to_builtins(workspace.steps),
         "ending": msgspec.to_builtins(workspace.ending),
-        "play": msgspec.to_builtins(lay_out(Frame())) if lab.name in playable_labs() else None,
+        "play": _describe_game(lab.name) if lab.name in playable_labs() else None,
         "tests": tests,
         "rules": {
             rule.key: anchors(Citation(rule.section, (rule.number,) if rule.number else ()))[0]
             for rule in lab.rules
         },
         "next": workspace.next,
+    }
+
+
+def _describe_game(lab: str) -> dict[str, object]:
+    example = {"seed": 1, "options": {}, "moves": game_of(lab).EXAMPLE, "time": 0, "horizon": 0}
+    return {"example": example, "recordings": _recordings(lab)}
+
+
+def _recordings(lab: str) -> dict[str, str]:
+    """Return the address of each stored recording by its goal, which is "" for the lab's example."""
+    goals = ["", *(goal.id for goal in game_of(lab).GOALS)] if lab in playable_labs() else []
+    return {
+        goal: f"{SITE_DIRECTORY}/recordings/{lab}/{file.name}"
+        for goal in goals
+        if (file := example_path(lab, goal)).exists()
     }
 
 

@@ -1,13 +1,19 @@
-// The dialog of a game's button "Save as a test".
+// The dialog of a game's button "Save as a test", and the download of a game's file.
+/** @import { GameFile } from "../../../autograder/play/stage/types.js" */
 import { button, element } from "../dom.js";
 import { openDialog, primaryButton } from "./dialog.js";
 import { lab } from "./lab.js";
 
-const FILE = "test_my_game.py";
+/** @type {(file: GameFile, type: string) => void} */
+export function download({ name, text }, type) {
+  const href = URL.createObjectURL(new Blob([text], { type }));
+  Object.assign(element("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}
 
-/** @param {string} source */
-export function showTest(source) {
-  const path = `labs/${lab.lab}/${FILE}`, code = Object.assign(element("pre", "", source), { tabIndex: 0 });
+/** @param {GameFile} file */
+export function showTest(file) {
+  const source = file.text, path = `labs/${lab.lab}/${file.name}`, code = Object.assign(element("pre", "", source), { tabIndex: 0 });
   const copy = button("Copy", async () => {
     try {
       await navigator.clipboard.writeText(source);
@@ -17,8 +23,7 @@ export function showTest(source) {
       copy.textContent = "Press Ctrl+C";
     }
   });
-  const href = `data:text/x-python;charset=utf-8,${encodeURIComponent(source)}`;
-  const download = primaryButton("Download", () => Object.assign(element("a"), { href, download: FILE }).click());
+  const save = primaryButton("Download", () => download(file, "text/x-python"));
   const where = element("p", "", "On your computer, save this as ", element("code", "", path), " in the course directory, beside your exported code. Then run ", element("code", "", `pytest ${path}`), ".");
-  openDialog("Save as a test", [where, code]).lastChild.append(copy, download);
+  openDialog("Save as a test", [where, code]).lastChild.append(copy, save);
 }
