@@ -1,23 +1,34 @@
-"""The workspace's Play tab, and the pages that offer it."""
+"""The workspace's Play tab, and the pages that offer it. The stage has its own tests in tests/play."""
 
 from __future__ import annotations
 
+import json
 import re
 
 import pytest
 
 from autograder.catalog import own_files
-from autograder.play.replay import playable_labs
-from tests.book.session import PHONE, PYTHON_TIMEOUT
+from autograder.play.examples import example_path
+from autograder.play.replay import game_of, playable_labs
+from book.figures.guided_game import guided_game
+from tests.book.session import PHONE, PYTHON_TIMEOUT, WIDE, open_session
 from tests.book.test_buttons import STORE
-from tests.book.workspace import CLERK, SERVER, SOLUTION, Workspace, open_workspace
+from tests.book.workspace import CLERK, SERVER, SOLUTION, STUB, Workspace, open_workspace
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 from tests.tiers import sampled
 
-LAPTOP = {"width": 1280, "height": 720}
+LAPTOP = {"width": 1366, "height": 768}
 MARKUP = "<img src=x onerror=alert(1)>"
 FITS = "(pane) => pane.scrollHeight <= pane.clientHeight && pane.scrollWidth <= pane.clientWidth"
 GET = "        if request.key not in"  # in the server's handler
+RECORD = "course-records/results/game/kv"
+RECORDED = "This is a recording of our solution."
+HAS_RUN = "(time) => parseFloat(document.querySelector('.play-clock').textContent) > time"
+PASS_ALL = """async () => {
+  const { saveResult, stampTests } = await import("./_static/browser/workspace/results.js");
+  const { tests } = JSON.parse(document.getElementById("lab").textContent), stampOf = stampTests();
+  for (const name in tests) saveResult({ name, verdict: "PASS" }, stampOf(name), false);
+}"""
 
 
 class Player(Workspace):
@@ -29,22 +40,33 @@ class Player(Workspace):
         self.page.evaluate(STORE, files | (changed or {}))
         self.page.set_viewport_size(LAPTOP)
         self.enter(f"{lab}.html?play")
-        self.see(".play-log b", "Start")
-
-    def button(self, name):
-        return self.page.locator("#play-pane").get_by_role("button", name=name, exact=True)
+        self.see(".play-log b", "No move yet")
 
     def move(self, *names):
         for name in names:
-            self.button(name).click()
+            self.page.locator("#play-pane").get_by_role("button", name=name, exact=True).click()
 
     def see(self, selector, text):
         self.page.locator(selector, has_text=text).first.wait_for(timeout=PYTHON_TIMEOUT)
 
+    def reload(self, last_move):
+        self.page.reload()
+        self.see(".play-log b", last_move)
+
+    def see_time_pass(self):
+        self.page.wait_for_function(HAS_RUN, arg=float(self.text(".play-clock").split()[0]))
+
 
 @pytest.fixture
 def player(session):
-    return Player(session.page, session.address, session.errors)
+    yield Player(session.page, session.address, session.errors)
+    session.page.emulate_media(reduced_motion="reduce")
+
+
+@pytest.fixture
+def visitor(tab):
+    """A reader without code, whose Python never starts."""
+    return Player(tab.page, tab.address, tab.errors)
 
 
 def server_with(statement):
@@ -55,21 +77,19 @@ def test_moves_expose_a_bug_and_run_again_after_the_fix(player, tmp_path):
     mutant = apply(read(HERE / "kv/retry_without_maybe.toml"), SOLUTIONS, tmp_path / "mutant")
     player.start("kv", {CLERK: (mutant / CLERK).read_text("utf-8")})
     player.move("Lose next reply c1", "Put c1", "+1 s")
-    player.see(".play-failure", "Stopped at move 3 of 3")
+    player.see(".play-said", "Stopped after move 2 of 2")
     assert "Maybe" in player.text(".play-failure")
-    report = player.page.locator(".play-failure").bounding_box()
-    assert report["y"] + report["height"] <= LAPTOP["height"]
     player.click(f"{CLERK}:")
     assert player.text("#file-tabs [aria-current=true]") == "clerk.py"
     assert player.accessibility_violations() == []
 
     player.edit(CLERK, "def half_typed(")
     player.wait_for("until the new code parses")
-    assert "Stopped at move 3" in player.text(".play-failure")
+    assert "Maybe" in player.text(".play-failure")
     player.page.keyboard.press("Control+Enter")
     player.see(".play-failure", "SyntaxError")
     player.edit(CLERK, SOLUTION[CLERK])
-    player.see(".play-goals", "Done: make a put end in Maybe")
+    player.see(".play-goal.is-reached", "Maybe")
     assert player.text(".play-failure") == ""
 
     player.move("Save as a test")
@@ -81,57 +101,115 @@ def test_moves_expose_a_bug_and_run_again_after_the_fix(player, tmp_path):
 
 @pytest.mark.parametrize("lab", sampled(playable_labs(), "raft"))
 def test_game_fits_and_is_offered_by_a_step_and_the_ending(player, lab):
+    player.enter(f"{lab}.html?play")
+    player.see(".play-label", RECORDED)
+    assert player.page.locator("#play-pane").evaluate(FITS)
+    [first_step] = re.findall("“(.*)”", player.text(".play-label"))
     player.start(lab)
     player.move("+1 s")
-    player.see(".play-log b", "Move 1")
+    player.see(".play-clock", re.compile(r"^1\."))
     assert player.text(".play-failure") == ""
-    assert player.page.locator("#play-pane").evaluate(FITS)
-    for step in (player.page.locator(".play-start a").text_content(), "Finish the lab"):
+    for size in (LAPTOP, {"width": 1280, "height": 800}):
+        player.page.set_viewport_size(size)
+        assert player.page.locator("#play-pane").evaluate(FITS)
+    for step in (first_step, "Finish the lab"):
         player.go_to(step)
         player.click("Play on my code")
-        player.see(".play-log b", "Move 1")
+        player.see(".play-clock", re.compile(r"^1\."))
     player.finish()
 
 
-def test_typed_text_stays_text_and_keeps_the_focus_on_a_phone(player):
-    player.start("kv")
+def test_game_is_shared_from_a_phone_without_its_prints(player):
+    player.start("kv", server_with("print('a secret')"))
     player.resize(PHONE)
-    field = player.page.get_by_role("textbox", name="c1 value")
-    field.fill(MARKUP)
-    field.press("Enter")
-    player.see(".play-log b", MARKUP)
-    assert player.page.evaluate("document.activeElement.value") == MARKUP
-    player.move("+1 s")
-    player.see(".play-chip", "<img")
+    player.page.locator(".play-disc", has_text="c1").click()
+    player.page.get_by_role("textbox", name="c1 key").fill(MARKUP)
+    player.move("Get c1", "+1 s")
+    player.page.locator(".play-log summary").click()
+    player.see(".play-lines", "a secret")
     assert player.page.locator("#play-pane img").count() == 0
+    with player.page.expect_download() as download:
+        player.move("Share this game")
+    assert download.value.suggested_filename == "kv-game.html"
+    shared = download.value.path().read_text("utf-8")
+    assert ("onerror=alert(1)" in shared, "a secret" in shared) == (True, False)
     player.click("Menu")
     player.click("Dark theme")
     assert player.accessibility_violations() == []
 
 
-@pytest.mark.nightly
-def test_quick_clicks_all_count_and_time_runs_until_it_is_paused(player):
-    player.start("raft")
-    player.button("+1 s").evaluate("(button) => [1, 2, 3].forEach(() => button.click())")
-    player.see(".play-log b", "Move 3")
-    player.button("Undo").evaluate("(button) => [1, 2].forEach(() => button.click())")
-    player.see(".play-log b", "Move 1")
-    player.move("Run")
-    player.see(".play-log b", "Move 3")  # the second batch of frames
-    player.move("Crash n3")
-    player.see(".play-goals", "Done: crash")
-    player.move("Pause")
-    paused = player.text(".play-clock")
-    player.page.keyboard.press("Control+Enter")
-    player.see(".play-log", "Time is paused")
-    assert player.text(".play-clock") == paused
-    player.move("Run")
+def test_reload_keeps_the_tab_the_moves_and_the_moment(player):
+    player.start("kv")
+    player.move("Put c1", "+1 s")
+    player.see(".play-clock", re.compile(r"^1\."))
+    moment = player.text(".play-clock")
+    player.reload("Move 1: put")
+    assert player.text(".play-clock") == moment
+
+    other = {"seed": 1, "options": {}, "moves": [["get", "c2", "x"]], "time": 9e5, "horizon": 9e5}
+    player.page.evaluate("(item) => localStorage.setItem(...item)", [RECORD, json.dumps(other)])
+    player.reload("Move 1: put")  # another tab's game does not replace this one's
+    player.page.evaluate("sessionStorage.clear()")  # as in a new tab
+    player.reload("Move 1: get")
+
     player.show("step")
-    player.show("play")
-    player.finish()
-    assert player.text(".play-run") == "Run"
+    player.page.reload()
+    player.page.locator("#step h2").wait_for()
+
+
+@pytest.mark.parametrize("stored", ["{", '{"moves": 3}'])
+def test_damaged_game_is_replaced_by_a_new_one(player, stored):
+    player.clear()
+    player.page.evaluate(STORE, SOLUTION)
+    player.page.evaluate("(item) => localStorage.setItem(...item)", [RECORD, stored])
+    player.enter("kv.html?play")
+    player.see(".play-log b", "No move yet")
+
+
+def test_finished_lab_opens_its_game_running_and_keeps_the_readers_moves(player):
+    def put_it_to_work():
+        player.show("tests")
+        player.page.locator("#finished a[href^='?play']").click()
+        player.see(".play-run", "Pause")
+        player.see_time_pass()
+
+    player.start("kv")
+    assert not player.page.locator("#game-banner").is_visible()
+    player.page.evaluate(PASS_ALL)
+    player.page.emulate_media(reduced_motion="no-preference")
+    put_it_to_work()
+    moves = [move for move in game_of("kv").EXAMPLE if move[0] != "wait"]
+    assert player.page.locator(".play-mark").count() == len(moves)
+    assert player.page.locator("#play-pane").evaluate(FITS)
+    assert player.page.locator("#game-banner .primary").get_attribute("href").endswith(".html")
+    with player.page.expect_download():
+        player.click("Share your game")
+
     player.move("Reset")
-    player.see(".play-log b", "Start")
+    player.see(".play-log b", "No move yet")
+    player.move("Get c2")
+    player.see(".play-log b", "Move 1: get")
+    put_it_to_work()
+    player.see(".play-log b", "Move 1: get")
+    assert player.page.locator(".play-mark").count() == 1
+
+    player.show("step")  # which pauses, as running the tests does
+    player.show("play")
+    player.see(".play-run", "Run")
+
+
+def test_stub_shows_a_recording_until_the_reader_has_written_enough(player):
+    player.open("kv_lab.html")
+    assert player.page.locator(".tag_play .play-disc").count() > 0
+    player.page.get_by_role("link", name="Play in the workspace").last.click()
+    player.see(".play-label", "work up to “Step 1")
+    player.edit(SERVER, f"{STUB[SERVER]}# begun")
+    player.see(".play-label", "Not written yet")
+    player.edit(SERVER, SOLUTION[SERVER])
+    player.edit(CLERK, SOLUTION[CLERK])
+    player.move("Put c1")
+    player.see(".play-log b", "Move 1: put")
+    assert player.text(".play-label") == ""
 
 
 @pytest.mark.nightly
@@ -140,27 +218,57 @@ def test_infinite_loops_lose_neither_code_nor_moves(browser, address):
         player = Player(tab.page, address, tab.errors)
         looping = server_with("sum(__import__('itertools').count())")  # beyond the loop guard
         player.start("kv", looping)
-        player.move("Get c1")
-        player.see(".play-log b", "Move 1")
-        player.move("+1 s", "Undo", "Get c2")
-        player.see(".play-log b", "Move 2: get")
-        player.move("+1 s")
-        player.click("Stop")
-        player.see("#play-pane", "still has your 3 moves")
+        player.move("Get c1", "Stop")
+        player.see(".play-notice", "Your moves are kept")
         assert player.saved(SERVER) == looping[SERVER]
-        player.edit(SERVER, server_with("while True: pass")[SERVER])
+        player.wait_for(re.compile(r"unchanged\.$"))
+        player.move("Try again")
+        player.wait_for("Replaying")
+        player.edit(SERVER, server_with("while True: pass")[SERVER])  # which ends that replay
+        player.see(".play-log b", "Move 1: get")
+        player.move("+1 s")
         player.see(".play-failure", "this loop never ended")
         player.edit(SERVER, SOLUTION[SERVER])
-        player.see(".play-chip", "KeyDoesNotExist")
+        player.page.locator(".play-failure").wait_for(state="hidden", timeout=PYTHON_TIMEOUT)
+        player.move("+1 s")
+        player.see("#play-pane", "KeyDoesNotExist")
 
 
-def test_lab_page_links_to_the_game_which_names_the_missing_code(player):
-    player.open("kv_lab.html")
-    assert player.page.locator(".play").count() == 1
-    player.page.get_by_role("link", name="Play in the workspace").last.click()
-    player.see(".play-failure", "Not written yet")
-    player.page.locator(".play-start a").click()
-    player.see("#step h2", "Step 1")
+def test_front_page_leads_to_a_moving_game_without_python(browser, address):
+    with open_session(browser, address, WIDE) as session:
+        visitor = Player(session.page, address, session.errors)
+        visitor.open("intro.html")
+        links = visitor.page.locator("article a[href*='?play']")
+        goals = links.evaluate_all("(links) => links.map((link) => link.search.slice(6))")
+        assert goals == ["", *(goal.id for goal in game_of("raft").GOALS if goal.script)]
+        links.first.click()
+        visitor.see(".play-label", RECORDED)
+        visitor.see_time_pass()
+        assert visitor.page.workers == []
+        with visitor.page.expect_worker():
+            visitor.show("step")
+
+
+def test_address_and_links_in_a_step_open_a_challenge(visitor):
+    visitor.enter("raft.html?play=figure-8")
+    visitor.see(".play-goal[aria-pressed=true]", "Figure 8")
+    assert visitor.page.locator(".play-disc").count() == 5
+    visitor.page.reload()
+    visitor.see(".play-goal[aria-pressed=true]", "Figure 8")
+    visitor.show("step")
+    link = '<a href="workspace-raft.html?play=split-vote" target="_blank">Split it</a>'
+    visitor.page.locator("#step").evaluate("(step, link) => (step.innerHTML = link)", link)
+    visitor.page.get_by_role("link", name="Split it").click()
+    visitor.see(".play-goal[aria-pressed=true]", "Split vote")
+    visitor.enter("raft.html?play=constructor")
+    visitor.see(".play-label", RECORDED)
+
+
+def test_every_link_to_a_challenge_names_one(site):
+    pages = (file.read_text("utf-8") for file in site.html.glob("*.html"))
+    links = {link for page in pages for link in re.findall(r"-(\w+)\.html\?play=([\w-]+)", page)}
+    assert links
+    assert [link for link in links if not example_path(*link).exists()] == []
 
 
 def test_lab_without_a_game_has_no_tab(tab):
@@ -169,12 +277,8 @@ def test_lab_without_a_game_has_no_tab(tab):
     assert not tab.page.locator("#pane-tabs [data-pane=play]").is_visible()
 
 
-def test_front_page_game_can_be_played_with_the_enter_key(tab):
-    tab.open("intro.html")
-    frame, leaders = tab.page.locator(".guided-game > :visible"), []
-    frame.locator("button:enabled").focus()
-    for _ in range(10):
-        leaders += frame.locator(".is-leader .play-status").all_inner_texts() or ["none"]
-        tab.page.keyboard.press("Enter")
-    first, second = "leader of term 1", "leader of term 2"
-    assert leaders == [*[first] * 3, "none", *[second] * 5, first]
+def test_released_guided_game_shows_a_recording(tab):
+    figure = guided_game(SOLUTIONS)
+    assert "wins term 2" in figure.words
+    tab.page.set_content(figure._repr_html_())
+    tab.page.locator(".play-disc", has_text="n3").wait_for()

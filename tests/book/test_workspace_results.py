@@ -23,6 +23,7 @@ window.records = {};
 window.Worker = class {
   constructor() { queueMicrotask(() => this.onmessage({ data: { kind: "ready" } })); }
   async postMessage({ name, args }) {
+    if (name === "run_game") this.onmessage({ data: { kind: "ended", ok: false } });
     if (name !== "run_tests") return;
     await window.pause;
     for (const name of JSON.parse(args[0]).names) {
@@ -252,8 +253,11 @@ def test_passes_of_a_released_page_are_rerun_and_never_include_a_memory_test(tab
     assert tab.text(".page-progress[data-page='mapreduce_lab.html']") == "✓"
 
 
-def test_a_finished_lab_leads_to_its_ending_and_then_on(tab):
+def test_a_finished_lab_leads_to_its_game_and_its_ending_and_then_on(tab):
     tab.page.locator("#finished .primary").click()
+    assert tab.page.locator("#play-pane").is_visible()
+    assert tab.page.locator("#game-banner .primary").get_attribute("href").endswith(".html")
+    tab.show("step")
     tab.page.locator("#step h2", has_text="Finish the lab").wait_for()
     tab.run()
     assert tab.text("#summary") == "All steps: 24 of 24 tests passed"

@@ -9,7 +9,7 @@ import { openDialog } from "./dialog.js";
 import { currentOwnFile, restoreCursor, revealFunction, saveCursor, setUpFiles, showFilesOf } from "./files.js";
 import { byId, handout, lab, stepsAndEnding } from "./lab.js";
 import { setAddress, setUpLayout, showPane } from "./layout.js";
-import { isPlaying, isStub, openGame, pause, replay, setUpPlay, shareGame } from "./play.js";
+import { interruptGame, isPlaying, isStub, openGame, replay, setUpPlay, shareGame } from "./play.js";
 import { isUnfinished } from "./results.js";
 import { namesInStep, setUpChecklist, showStep } from "./steps.js";
 import { runTests, setUpTests, showTestsOf } from "./tests.js";
@@ -20,7 +20,7 @@ const LAST_STEP = `step/${lab.name}`;
 let step;
 
 const stepWithId = (id) => stepsAndEnding.find((each) => each.id === id || each.aliases.includes(id));
-const runAfterGame = (names) => pause().then(() => exclusively(() => runTests(names)));
+const runAfterGame = (names) => interruptGame().then(() => exclusively(() => runTests(names)));
 const runStep = () => runAfterGame(step.tests);
 const runShortcut = () => (isPlaying() ? replay() : runStep());
 

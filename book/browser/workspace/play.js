@@ -17,7 +17,7 @@ const pane = /** @type {HTMLElement} */ (document.getElementById("play-pane"));
 const waiting = element("p", "play-waiting", "Your game starts as soon as Python is ready.");
 
 /** @type {Player | undefined} */
-let player;
+let loaded;
 /** @type {Record<string, string> | undefined} The code on the stage. Moves run on it until newer code replaces it. */
 let files;
 let latest = 0; // numbers the requests for a replay; a pause or a later request cancels one that still waits
@@ -27,9 +27,9 @@ export const isStub = () => lab.labFiles.every((/** @type {string} */ file) => l
 
 /** @param {string} goal */
 async function fetchRecording(goal) {
-  const { recordings } = lab.play, address = recordings[Object.hasOwn(recordings, goal) ? goal : ""];
+  const { recordings } = lab.play;
   try {
-    return address && await (await fetch(address)).json();
+    return Object.hasOwn(recordings, goal) ? await (await fetch(recordings[goal])).json() : undefined;
   } catch {
     return undefined; // the player then shows the reader's own run
   }
@@ -64,10 +64,18 @@ function createHost() {
   };
 }
 
-/** Stop time. Resolve when Python is free for something else. */
-export async function pause() {
+// The stored game is read as late as possible, because another tab may still change it.
+const loadPlayer = () => (loaded ??= new Player(pane, createHost(), loadGame()));
+
+async function pause() {
   latest++;
-  await player?.pause();
+  await loaded?.pause();
+}
+
+/** Stop time, and a replay that does not end. Resolve when Python is free for something else. */
+export async function interruptGame() {
+  abandonReplay();
+  await pause();
   await replayEnded();
 }
 
@@ -84,10 +92,10 @@ async function waitForPython() {
  * `startsOver` runs from its beginning, with the lab's example if it has no moves.
  */
 export async function replay({ isTyping = false, startsOver = false } = {}) {
-  const request = ++latest;
+  const request = ++latest, player = loadPlayer();
   await (isStub() || waitForPython()); // always later, so that of two requests in a row only the second runs
   const code = allFiles(), isUsable = !isTyping || isStub() || (request === latest && await parses(code));
-  if (!player || request !== latest) return;
+  if (request !== latest) return;
   pane.ariaBusy = "false";
   if (!isUsable) return setStatus("The game shows your earlier code until the new code parses.");
   waiting.remove();
@@ -102,26 +110,23 @@ function followEdits() {
   let code = JSON.stringify(allFiles());
   onChange(() => {
     if (code === (code = JSON.stringify(allFiles()))) return;
-    abandonReplay();
-    if (!isPlaying()) return;
-    pause();
+    interruptGame();
     const request = latest;
-    setTimeout(() => request === latest && replay({ isTyping: true }), TYPING_MS);
+    setTimeout(() => request === latest && isPlaying() && replay({ isTyping: true }), TYPING_MS);
   });
 }
 
 /** Show the Play tab, and in it the challenge `goal` if there is one. */
 export function openGame({ goal = "", startsOver = false } = {}) {
-  if (goal) player?.choose(goal);
+  if (goal) loadPlayer().choose(goal);
   showPane("play");
   setAddress({ play: goal });
   replay({ startsOver });
 }
 
-export const shareGame = () => player?.share();
+export const shareGame = () => loadPlayer().share();
 
 export function setUpPlay() {
-  player = new Player(pane, createHost(), loadGame());
   followEdits();
   addEventListener("panechange", () => (isPlaying() ? replay() : pause()));
 }

@@ -8,8 +8,8 @@ const TAB_KEY = new URL(`game/${lab.name}`, location.href).pathname; // the path
 const DELAY_MS = 1_000; // every save wakes all listeners of all tabs, and the game changes with each frame
 
 /** @type {Game | undefined} */
-let latest;
-let saved = "", timer = 0;
+let unsaved;
+let timer = 0;
 
 function gameOfTab() {
   try {
@@ -20,20 +20,16 @@ function gameOfTab() {
 }
 
 /** Return the stored value, which may be damaged. */
-export function loadGame() {
-  const game = gameOfTab() ?? loadRecord(RECORD);
-  saved = JSON.stringify(game);
-  return game;
-}
+export const loadGame = () => gameOfTab() ?? loadRecord(RECORD);
 
 function save() {
+  const game = unsaved;
   clearTimeout(timer);
-  timer = 0;
-  if (!latest || saved === JSON.stringify(latest)) return; // an idle tab must not replace another one's game
-  saved = JSON.stringify(latest);
-  saveRecord(RECORD, latest);
+  [unsaved, timer] = [undefined, 0];
+  if (!game) return;
+  saveRecord(RECORD, game);
   try {
-    sessionStorage.setItem(TAB_KEY, saved);
+    sessionStorage.setItem(TAB_KEY, JSON.stringify(game));
   } catch {
     // A reload then finds the record.
   }
@@ -41,7 +37,7 @@ function save() {
 
 /** @param {Game} game */
 export function storeGame(game) {
-  latest = game;
+  unsaved = game;
   timer ||= setTimeout(save, DELAY_MS);
 }
 
