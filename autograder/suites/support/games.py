@@ -34,6 +34,8 @@ class GroupGame(Game):
         """Crash a server. It keeps only its disk."""
         if self.cluster.members[server].running:
             self._say(f"{server} crashes", "bad")
+        else:
+            self._say(f"{server} is down already")
         await self.cluster.crash(self.cluster.members[server])
         await self._react()
 
@@ -49,12 +51,16 @@ class GroupGame(Game):
             self._isolated[server] = ExitStack()
             self._isolated[server].enter_context(self._isolation(server))
             self._say(f"{server} is cut off from the other servers", "bad")
+        else:
+            self._say(f"{server} is cut off already")
 
     async def heal(self, server: str) -> None:
         """Reconnect an isolated server."""
         if server in self._isolated:
             self._isolated.pop(server).close()
             self._say(f"{server} is reconnected")
+        else:
+            self._say(f"{server} is connected already")
 
     @abstractmethod
     def _isolation(self, server: str) -> AbstractContextManager[object]:

@@ -23,6 +23,7 @@ _SETTLING = 0.06  # seconds for a new leader's first exchange
 _ELECTION = 0.06  # seconds for an election that succeeds, even with a round of pre-votes
 _ATTEMPTS = 10  # at an election; servers with pre-votes refuse while they remember a leader
 _ROUND_TRIP = 0.02  # seconds
+_BEAT = 0.006  # seconds between two stages, so that the narration shows them one after the other
 
 
 class _Script:
@@ -124,6 +125,7 @@ async def _show_stale_leader(game: Game, director: Director) -> None:
     new = game.observer.leader or old
     await script.move("wait", _SETTLING)
     await script.until_applied(new, await script.submit(new, "b"))
+    await script.move("wait", _BEAT)
     await script.move("heal", old)
     await script.until_reached("stale-leader", f"the new leader overwrites {old}'s entry")
 
@@ -144,6 +146,7 @@ async def _show_snapshot(game: Game, director: Director) -> None:
     await script.move("crash", follower)
     for command in "abc":
         await script.until_applied(leader, await script.submit(leader, command))
+        await script.move("wait", _BEAT)
     await script.move("wait", _SETTLING)
     await script.move("restart", follower)
     await script.until_reached("snapshot", f"{follower} installs the leader's snapshot")
@@ -161,10 +164,12 @@ async def _show_figure_8(game: Game, director: Director) -> None:
     a = await script.submit(s1, "a")
     await script.replicate(s1, a, to=s2, but=(s3, s4, s5))
     await script.move("isolate", s1)
+    await script.move("wait", _BEAT)
     # (b) S5 wins with the votes of S3 and S4, and keeps b to itself.
     await script.campaign(s5, lambda: script.has_votes_on_the_way(s5))
     await script.move("isolate", s5)
     await script.until(lambda: script.leads(s5), _ELECTION, f"{s5} wins with a majority of votes")
+    await script.move("wait", _BEAT)
     await script.submit(s5, "b")
     # (c) S1 wins again, and copies a to S3. A wrong leader commits a when the replies arrive.
     await script.depose(s1)
@@ -176,6 +181,7 @@ async def _show_figure_8(game: Game, director: Director) -> None:
     await script.depose(s5)
     await script.elect(s5)
     await script.until_reached("figure-8", f"the leader {s5} overwrites entry {a[0]}")
+    await script.move("wait", _ROUND_TRIP)
     await script.move("heal", s1)
 
 

@@ -61,9 +61,10 @@ class Game(GroupGame):
         self._rows: dict[str, tuple[object, Row]] = {}
         self._group = Group(cluster, ids, lenient=True)
         self.observer = Observer(ids)
-        self._referee = Referee(self.observer, self.in_flight, self._reach, self._say)
+        narrator = Narrator(self.observer, self.narration, lambda: engine.now)
+        self._referee = Referee(self.observer, self.in_flight, self._reach, narrator.remark)
         self.observer.listeners += [
-            Narrator(self.observer, self.narration, lambda: engine.now).note,
+            narrator.note,
             AppliedCommands(self.observer, engine.fail).note,
             self._referee.note,
         ]

@@ -120,15 +120,14 @@ class Log:
         """Note the arrival of a request, which the server may save and then crash without a reply."""
         if isinstance(request, AppendEntries):
             places = [each.place for each in entries_of(request)]
-            compared = [(request.prev_log_index, request.prev_log_term), *places]
-            conflict = next((each[0] for each in compared if self.conflicts_with(each)), None)
+            previous = request.prev_log_index, request.prev_log_term
+            conflict = next((e[0] for e in [previous, *places] if self.conflicts_with(e)), None)
+            if conflict is None and (previous[0] == 0 or self.has(previous)):
+                self._appending[number] = entries_of(request)
         else:
             places = [each.place for each in self._known.back_from(request.last)]
             conflict = None if self.has(request.last) else self.applied + 1
         self._unanswered[number] = {*places}
-        if isinstance(request, AppendEntries) and conflict is None:
-            if request.prev_log_index == 0 or self.has(compared[0]):
-                self._appending[number] = entries_of(request)
         for copy in () if conflict is None else self._from(conflict):
             copy.is_durable = False  # the request allows the server to delete it
 

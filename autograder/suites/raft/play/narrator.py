@@ -13,6 +13,7 @@ from autograder.suites.raft.play.logs import LogEntry
 from autograder.suites.raft.play.observer import Observer
 
 _MOMENT = 5_000  # microseconds; the servers' disks take different times for the same write
+_INSTANT = 1_500  # microseconds by which a remark or a goal may be postponed
 
 
 class _Phrase(NamedTuple):
@@ -59,6 +60,12 @@ class Narrator:
         self._observer, self._lines, self._clock = observer, lines, clock
         self._clauses: list[_Clause] = []  # of the current moment
         self._first = self._end = 0  # the range of `lines` that they fill
+        self._remarks: set[str] = set()
+
+    def remark(self, text: str) -> None:
+        """Add a sentence that interprets the moment. Like a goal, it stays after the moment's others."""
+        self._remarks.add(text)
+        self._say(text)
 
     def note(self, fact: facts.Fact) -> None:
         """Narrate the next fact."""
@@ -105,15 +112,20 @@ class Narrator:
         self._lines.append(Line(self._clock(), text, look))
 
     def _add(self, phrase: _Phrase, server: str, objects: Sequence[str]) -> None:
-        """Add a clause, and rewrite the sentences of its moment unless another line has followed them."""
+        """Add a clause, and rewrite the sentences of its moment unless a move has followed them."""
         if not objects:
             return
-        now, clauses = self._clock(), self._clauses
-        if not clauses or now - clauses[0].time > _MOMENT or self._end != len(self._lines):
-            self._clauses, self._first = [], len(self._lines)
+        now, clauses, closing = self._clock(), self._clauses, self._lines[self._end :]
+        is_interrupted = not all(
+            (each.look == "goal" or each.text in self._remarks) and now - each.time < _INSTANT
+            for each in closing
+        )
+        if not clauses or now - clauses[0].time > _MOMENT or is_interrupted:
+            self._clauses, self._first, closing = [], len(self._lines), []
         self._clauses.append(_Clause(now, phrase, server, objects))
         self._lines[self._first :] = sorted(_merged(self._clauses), key=lambda line: line.time)
         self._end = len(self._lines)
+        self._lines += [each._replace(time=now) for each in closing]
 
 
 def _merged(clauses: Sequence[_Clause]) -> Iterator[Line]:

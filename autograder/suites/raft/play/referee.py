@@ -156,4 +156,8 @@ class Referee:
                 self._reach("figure-8")
             is_own_command = (fact.server, entry.place) in self._accepted
             if is_own_command and (fact.server, entry.term) in self._stale:
+                name = name_of(entry.command)
+                self._say(
+                    f"{fact.server} had accepted {name}, but could not commit it, so it is gone"
+                )
                 self._reach("stale-leader")
