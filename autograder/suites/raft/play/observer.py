@@ -127,7 +127,8 @@ class Observer:
             self._lose(id, log.deny_from(entry.number), f"gave a command the index {entry.number}")
             before = log.copies.get(entry.number - 1)
             self._known.add(entry, before.entry.place if before else None)
-        log.store([entry], is_durable=False)
+        if not log.conflicts_with(entry.place):
+            log.store([entry], is_durable=False)
         self._report(facts.Accepted(id, entry))
 
     def _follow(self, id: str, term: int) -> None:
