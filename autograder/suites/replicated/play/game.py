@@ -50,11 +50,10 @@ class Game(StoreGame, GroupGame):
         ("wait", 0.8),
     )
     LEGEND = (
-        "Entries are dashed until committed, and filled once applied (∅: no-op). "
-        "A value has a ? until its server's reply confirms it."
+        "Dashed: not committed. Filled: applied. ∅: no-op. ?: no reply of that server confirms it."
     )
     PACE = Pace(idle=0.5)
-    HEIGHT = 250
+    HEIGHT = 236
 
     async def _set_up(self) -> None:
         group = await start_group(self.cluster, 3)
@@ -76,6 +75,7 @@ class Game(StoreGame, GroupGame):
         """Crash a server. It keeps only its disk."""
         now, leader = self.cluster.engine.now, self._group.leader
         if leader and leader.id == server:
+            self.update()
             for key, entry in self._replicas.values_of(server).items():
                 self._at_risk.setdefault((key, *entry), now)
         if len(running := self._running()) == 2 and server in running:

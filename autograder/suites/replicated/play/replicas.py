@@ -34,6 +34,8 @@ class Replica:
         confirmed: The keys whose current value it has shown in a reply.
         applied: The entries that it has applied since it started.
         applied_at: The times at which it did so.
+        replies: Its latest replies, with their requests. They wait for `Replicas.update`, because
+            the trace has a step's messages before the reports of the entries that it has applied.
     """
 
     def __init__(self, server: Server, commands: Commands) -> None:
@@ -48,6 +50,7 @@ class Replica:
         self.confirmed: set[str] = set()
         self.applied: list[Entry] = []
         self.applied_at: list[int] = []
+        self.replies: list[tuple[Received, Message]] = []
 
     def apply(self, entry: Entry, now: int) -> None:
         """Note that the server has applied an entry."""
@@ -84,6 +87,8 @@ class Replica:
             ):
                 self.values[command.key] = command.value, command.version + 1
                 self.confirmed.add(command.key)
+            case {"type": "put_ok"}:  # without a known entry, so the value cannot be known either
+                self.values.pop(command.key, None)
             case {"code": code} if code == MISSING:
                 self.values.pop(command.key, None)
 
@@ -121,7 +126,7 @@ class Replicas:
         if (replica := self._replicas.get(event.node)) is None:
             return
         if request and event.message:
-            self._on_reply(replica, request, event.message)
+            replica.replies.append((request, event.message))
         elif event.kind in ("crash", "exit"):
             replica.forget()
             self._applied[event.node] = 0
@@ -139,6 +144,12 @@ class Replicas:
                 self._say(f"{event.node} appends {self._name(entry)} at index {index}", "")
             case ["committed", index, term, command]:
                 replica.apply(Entry(index, term, command), event.now)
+            case ["installed", index]:  # only if the program takes snapshots although it need not
+                replica.forget()
+                for entry in self._log_until(index, index):
+                    replica.apply(entry, event.now)
+                self._applied[event.node] = len(replica.applied)
+                self._say(f"{event.node} restores a snapshot up to index {index}", "")
 
     def _on_reply(self, replica: Replica, request: Received, reply: Message) -> None:
         body = reply.body
@@ -152,10 +163,12 @@ class Replicas:
         self._rows.pop(reply.src, None)
 
     def update(self) -> None:
-        """Follow the tests' Raft, and narrate its elections, commits and applied entries."""
+        """Read the new replies, and narrate the elections, commits and applied entries."""
         group = self._group
         for replica in self._replicas.values():
             self._update_role(replica.server)
+            while replica.replies:
+                self._on_reply(replica, *replica.replies.pop(0))
         if new := group.committed[self._committed :]:
             self._committed += len(new)
             self._say(f"A majority stores {_indexes(new)}: committed", "good")

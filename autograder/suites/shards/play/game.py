@@ -22,13 +22,13 @@ from autograder.testing import Event, Message
 
 _MOVER = "mover"
 _PLACES = {
-    "c1": Place(0, 20, "left"),
-    "c2": Place(0, 80, "left"),
-    _MOVER: Place(36, 0, "above"),
-    "store": Place(36, 100, "below"),
-    "A": Place(100, 14, "right"),
-    "B": Place(100, 54, "right"),
-    "C": Place(100, 94, "right"),
+    "c1": Place(0, 27, "left"),
+    "c2": Place(0, 75, "left"),
+    _MOVER: Place(42, 0, "left"),
+    "store": Place(42, 100, "left"),
+    "A": Place(100, 20, "right"),
+    "B": Place(100, 56, "right"),
+    "C": Place(100, 92, "right"),
 }
 
 
@@ -59,18 +59,17 @@ class Game(StoreGame):
         ("get", "c1", KEY),
         ("wait", 0.2),
     )
-    LEGEND = (
-        "Shards and their keys, as the groups' replies report them (❄: frozen). "
-        "A moved key has a ? until a reply confirms it."
-    )
+    LEGEND = "Shards and keys, as the groups' replies report them. ❄: frozen. ?: moved, and not yet confirmed."
     PACE = Pace(idle=0.5)
-    HEIGHT = 320
+    HEIGHT = 300
 
     async def _set_up(self) -> None:
         self._requests, self._holdings = OpenRequests(), Holdings(GROUPS)
         self._config: Config | None = None
         self._work = ""
-        self._refused: dict[str, int] = {}  # by address, the time of the latest WrongGroup
+        self._refused: set[tuple[str, int]] = (
+            set()
+        )  # the client and start of calls that got WrongGroup
         self._was_interrupted = False  # whether the mover has crashed with shards in transit
         self._rows: dict[str, Row] = {}  # of the groups that have not changed since
         self._store = await deploy(self.cluster, GROUPS)
@@ -147,7 +146,7 @@ class Game(StoreGame):
         self._store.check()
 
     def _after_call(self, call: Operation) -> None:
-        was_refused = self._refused.get(self._clerks[call.client].address, 0) > call.invoked
+        was_refused = (call.client, call.invoked) in self._refused
         has_value = call.name == "get" and call.error is None
         if was_refused and has_value and call.args[0] in self._holdings.moved:
             self._reach("wrong-group")
@@ -159,11 +158,20 @@ class Game(StoreGame):
             body = reply.body
             self._holdings.on_reply(group, request, body, event.now)
             self._rows.pop(group, None)
-            if body.get("code") == WRONG_GROUP:
-                self._refused[reply.dest] = event.now
+            if body.get("code") == WRONG_GROUP and reply.dest != self._mover.id:
+                self._note_refusal(group, reply.dest)
         elif reply.type == "put_ok" and (config := self._store.config_store.config):
             self._config, self._config_row = config, grid.config_row(config)
             self._say(grid.narrate_config(config))
+
+    def _note_refusal(self, group: str, address: str) -> None:
+        for client, clerk in self._clerks.items():
+            call = self._last_call(client)
+            if clerk.address == address and call and (client, call.invoked) not in self._refused:
+                self._refused.add((client, call.invoked))
+                self._say(
+                    f"{group} does not serve the shard, and rejects {client}'s {call.name}", "bad"
+                )
 
     def _phases(self, group: str) -> list[Phase]:
         return [copy.phase for copy in self._holdings.copies[group]]
@@ -172,9 +180,15 @@ class Game(StoreGame):
         for group in GROUPS:
             if group not in self._rows:
                 self._rows[group] = grid.group_row(group, self._holdings.copies[group])
-                before, self._narrated[group] = self._narrated[group], self._phases(group)
-                for sentence in grid.narrate_group(group, before, self._narrated[group]):
-                    self._say(sentence)
+                self._narrate(group)
+
+    def _narrate(self, group: str) -> None:
+        """Narrate a group's steps together, once it has replied to all of them."""
+        waiting = self._requests.at(self._store.groups[group].names[0])
+        if not any(each.message.src == self._mover.id for each in waiting):
+            before, self._narrated[group] = self._narrated[group], self._phases(group)
+            for sentence in grid.narrate_group(group, before, self._narrated[group]):
+                self._say(sentence)
 
     def picture(self) -> Iterator[Actor | Row]:
         is_ready = self._mover.running and self._is_idle(_MOVER)
@@ -204,7 +218,7 @@ class Game(StoreGame):
     def _store_actor(self) -> Actor:
         status = "no configuration"
         if config := self._config:
-            status = f"configuration {config.number}{', in progress' if config.before else ''}"
+            status = f"config {config.number}{', in progress' if config.before else ''}"
         return Actor("store", status, _PLACES["store"], address=self._store.config_store.store.id)
 
     def describe(self, message: Message) -> Label | None:

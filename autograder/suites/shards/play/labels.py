@@ -23,9 +23,8 @@ def group_label(body: dict[str, Any], request: dict[str, Any]) -> Label | None:
         }, _:
             return Label(f"{step} {shard}", f"{step} shard {shard} for configuration {config}")
         case {"type": type}, {"shard": int(shard)} if type in _RESULTS:
-            state = ", and here is its state" if type == "freeze_ok" else ""
-            result = _RESULTS[type]
-            return Label(f"{shard} {result}", f"shard {shard} is {result}{state}", "ok")
+            text = "state" if type == "freeze_ok" else "ok"
+            return Label(f"{text} {shard}", f"{text}: shard {shard} is {_RESULTS[type]}", "ok")
     return label_of(body)
 
 
