@@ -1,5 +1,6 @@
 """Raft's game draws true logs, stops when an applied command is lost, and narrates each change."""
 
+import shutil
 import subprocess
 import sys
 
@@ -124,6 +125,24 @@ def test_snapshot_is_one_chip():
 )
 def test_every_move_is_narrated(moves, sentence):
     assert said(play("raft", [WAIT, *moves]))[-1] == sentence
+
+
+@pytest.mark.parametrize("clock", ["monotonic", "time"])
+def test_time_out_advances_every_clock(clock, tmp_path):
+    root = shutil.copytree(DESIGNS / "raft_in_one_file", tmp_path / "labs")
+    text = (root / "raft/raft.py").read_text()
+    text = text.replace("asyncio.get_running_loop().time()", f"time.{clock}()")
+    (root / "raft/raft.py").write_text(f"import time\n{text}")
+    assert said(play("raft", [("time_out", "n1")], root)) == [
+        "n1 times out and asks for votes in term 1"
+    ]
+
+
+def test_absurd_index_gets_no_column(tmp_path):
+    root = shutil.copytree(SOLUTIONS / "raft", tmp_path / "raft").parent
+    text = (root / "raft/raft.py").read_text()
+    (root / "raft/raft.py").write_text(text.replace("Place(self._log.last_index,", "Place(10**9,"))
+    assert log_of(play("raft", COMMITTED, root), "n3") == ["1 t1 ∅", "2 t1 zebra"]
 
 
 def test_many_time_outs_are_no_livelock():

@@ -88,6 +88,7 @@ def test_figure_8_overwrites_an_entry_that_a_majority_had():
         return sum(any(e.text == "a" for e in log) for log in rows(recording, "log", time).values())
 
     assert (holders(time + 2000), holders(None)) == (3, 0)
+    assert any(each.endswith("because entry 2 does not match") for each in said(recording))
     assert not any(re.search("appl(y|ies) a$", each) for each in said(recording))
 
 

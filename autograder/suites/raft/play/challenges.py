@@ -198,7 +198,7 @@ GOALS = (
     Goal(
         "stale-leader",
         "Stale leader",
-        "Get two leaders at once, and get a command that the old one accepted overwritten.",
+        "Get two leaders at once, and the old one's command overwritten.",
         "Isolate the leader, and submit a command to it. Wait until another server wins, and submit "
         "a command to that one too. Then heal the old leader.",
         _show_stale_leader,
@@ -206,7 +206,7 @@ GOALS = (
     Goal(
         "split-vote",
         "Split vote",
-        "Make two candidates split the votes of a term, and watch a later election settle it.",
+        "Make two candidates tie, and watch a later election settle it.",
         "With three servers, crash the leader and pause the game. Select each of the other two "
         "servers, and press Time out, so that both vote for themselves. Then run the game.",
         _show_split_vote,
@@ -214,7 +214,7 @@ GOALS = (
     Goal(
         "snapshot",
         "Snapshot",
-        "Let a follower fall so far behind that it must catch up from the leader's snapshot.",
+        "Make a follower catch up from the leader's snapshot.",
         f"With snapshots on, a server takes one after every {SNAPSHOT_EVERY} commands. Crash a "
         "follower, and submit commands until the leader has a snapshot. Then restart the follower.",
         _show_snapshot,
@@ -223,8 +223,8 @@ GOALS = (
     Goal(
         "figure-8",
         "Figure 8",
-        "Get an entry of an earlier term onto a majority, and get it overwritten nevertheless.",
-        "Use five servers, and step with Next event. Call the leader S1. "
+        "Get an old term's entry onto a majority, and yet overwritten.",
+        "Use five servers, and step with Next event. Call the leader S1, and the others S2 to S5. "
         "(a) Submit to S1, drop its messages to all but S2, and isolate S1. "
         "(b) Select S5 and press Time out. Isolate S5 while two votes are on their way, and submit to it. "
         "(c) Heal S1, and time it out when it has stepped down. Drop its no-ops, if any, to S2 and "

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from autograder.suites.raft.play.logs import Copy, LogEntry
+from autograder.suites.raft.play.logs import Copy, LogEntry, Place
 
 
 class Campaigned(NamedTuple):
@@ -59,6 +59,13 @@ class Stored(NamedTuple):
     term: int
 
 
+class Rejected(NamedTuple):
+    """A failed consistency check, at the entry before those of a request."""
+
+    server: str
+    previous: Place
+
+
 class Overwritten(NamedTuple):
     """Entries that a follower has deleted for those of the leader of `term`."""
 
@@ -99,5 +106,5 @@ class Restored(NamedTuple):
 
 Fact = (
     Campaigned | Voted | Counted | Won | SteppedDown
-    | Accepted | Stored | Overwritten | Lost | Applied | Compacted | Restored
+    | Accepted | Stored | Rejected | Overwritten | Lost | Applied | Compacted | Restored
 )  # fmt: skip

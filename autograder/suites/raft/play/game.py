@@ -43,13 +43,13 @@ class Game(GroupGame):
     GOALS = GOALS
     EXAMPLE = (
         ("wait", 0.5), ("submit", "n3", "a"), ("wait", 0.25), ("crash", "n3"), ("wait", 0.65),
-        ("submit", "n1", "b"), ("wait", 0.2), ("restart", "n3"), ("wait", 0.3),
+        ("submit", "n1", "b"), ("wait", 0.2), ("restart", "n3"), ("wait", 0.15),
     )  # fmt: skip
     LEGEND = (
-        "An entry shows its term and command (∅ is a no-op). It is dashed until it is applied. "
-        "After a crash it is unconfirmed, until the server shows that it still has the entry."
+        "An entry shows its term and command. ∅: a no-op. Dashed: not applied. "
+        "?: unconfirmed since a crash."
     )
-    PACE = Pace(idle=0.25, routine=0.3)
+    PACE = Pace(idle=0.3, routine=0.22)
 
     async def _set_up(self) -> None:
         cluster, engine = self.cluster, self.cluster.engine

@@ -14,6 +14,7 @@ from autograder.suites.raft.wire import AppendEntries, InstallSnapshot, RequestV
 _MAX_COMMAND = 10  # characters
 _MAX_ENTRIES_LABEL = 14  # characters; a longer list of commands is only counted
 _MAX_LISTED = 5  # names in a sentence
+_MAX_INDEX = 5_000  # only a wrong server names a later one, and the grid has a column for each
 _UNCONFIRMED = "unconfirmed: the server has not shown that it still has it"
 
 
@@ -33,13 +34,13 @@ def listed(names: Sequence[str]) -> str:
 
 def chips_of(log: Log) -> Iterator[Chip]:
     """Yield a log's snapshot and entries."""
-    if log.snapshot:
+    if 0 < log.snapshot <= _MAX_INDEX:
         look, title = "done", f"a snapshot up to index {log.snapshot}"
         if not log.is_snapshot_confirmed:
             look, title = "unconfirmed", f"{title}, {_UNCONFIRMED}"
         yield Chip("snapshot", look, column=1, span=log.snapshot, title=title)
     for index in sorted(log.copies):
-        if index > log.snapshot:
+        if log.snapshot < index <= _MAX_INDEX:
             yield _chip(log.copies[index], is_applied=index <= log.applied)
 
 

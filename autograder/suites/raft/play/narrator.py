@@ -41,6 +41,10 @@ _CAMPAIGNS = _verb(
 _VOTES = _verb("votes for {objects}", "vote for {objects}")
 _STEPS_DOWN = _verb("steps down", "step down")
 _STORES = _verb("stores {objects}", "store {objects}")
+_REJECTS = _verb(
+    "rejects a request, because entry {objects} does not match",
+    "reject a request, because entry {objects} does not match",
+)
 _APPLIES = _verb("applies {objects}", "apply {objects}", "good")
 _LOSES = _verb("has lost {objects} in its crash", "have lost {objects} in their crashes", "bad")
 _OVERWRITES = _Phrase("{servers}'s {objects} overwritten", "On {servers}, {objects} overwritten")
@@ -61,6 +65,7 @@ class Narrator:
         self._clauses: list[_Clause] = []  # of the current moment
         self._first = self._end = 0  # the range of `lines` that they fill
         self._remarks: set[str] = set()
+        self._rejections: set[facts.Rejected] = set()  # a heartbeat may repeat one
 
     def remark(self, text: str) -> None:
         """Add a sentence that interprets the moment. Like a goal, it stays after the moment's others."""
@@ -80,6 +85,9 @@ class Narrator:
                 self._say(f"{server} wins term {term}{remark}", "good")
             case facts.SteppedDown(server):
                 self._add(_STEPS_DOWN, server, [""])
+            case facts.Rejected(server, previous) if fact not in self._rejections:
+                self._rejections.add(fact)
+                self._add(_REJECTS, server, [str(previous[0])])
             case _:
                 self._note_log_change(fact)
 

@@ -233,11 +233,16 @@ class Observer:
             case AppendEntries(), Appended(success=True) if reply.term >= (server.term or 0):
                 self._on_acknowledgment(id, request)
             case AppendEntries(), Appended(success=False) if reply.term == request.term:
-                previous = request.prev_log_index, request.prev_log_term
                 # A follower may reject a request that begins in its snapshot, and suggest a later index.
-                if server.log.has(previous) and reply.next_index <= previous[0]:
-                    evidence = f"rejected AppendEntries with {wire.describe_previous(previous)}"
-                    self._lose(id, server.log.deny_from(previous[0]), evidence)
+                if request.prev_log_index >= max(reply.next_index, 1):
+                    self._on_mismatch(id, (request.prev_log_index, request.prev_log_term))
+
+    def _on_mismatch(self, id: str, previous: Place) -> None:
+        log = self.servers[id].log
+        self._report(facts.Rejected(id, previous))
+        if log.has(previous):
+            evidence = f"rejected AppendEntries with {wire.describe_previous(previous)}"
+            self._lose(id, log.deny_from(previous[0]), evidence)
 
     def _on_acknowledgment(self, id: str, request: AppendEntries) -> None:
         log, entries = self.servers[id].log, entries_of(request)
