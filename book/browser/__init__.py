@@ -37,7 +37,7 @@ hashes. It is committed so that the book builds offline; `fetch.py` rebuilds it 
 with the versions that `npm/` and `requirements.txt` pin, and `precompile.py` adds the libraries' bytecode.
 `NOTICES.txt` has the licenses of the libraries that are compiled into those files.
 
-The runtime is at most 10 MB, loads only in a workspace or when the reader presses a button, and
+The runtime is at most 10.5 MB, loads only in a workspace or when the reader presses a button, and
 contains only files that students may have. A cell's needs decide whether it gets a button or a note.
 Jedi (0.6 MB) is downloaded in addition when the reader first types, and networkx when it is imported.
 

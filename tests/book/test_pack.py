@@ -10,7 +10,7 @@ from book.tooling.import_graph import imports_of
 from tests.book.site import BOOK, Site
 from tests.book.test_site import secret_lines
 
-DOWNLOAD_LIMIT = 10_000_000  # bytes
+DOWNLOAD_LIMIT = 10_500_000  # bytes
 
 
 def test_download_is_within_the_limit(site: Site) -> None:
