@@ -158,7 +158,7 @@ def play(lab: str, *, seed: int | None = None, challenge: str = "") -> None:
     Args:
         lab: The name of a main lab, such as "raft".
         seed: The seed of all random choices. The default is the current game's seed, or 1 at first.
-        challenge: The name of a challenge or suggestion to select, such as "failover".
+        challenge: The name of a challenge or suggestion to select, such as "stale-leader".
 
     Raises:
         CannotCheck: If the lab has no game or no such challenge, or the seed or the working directory

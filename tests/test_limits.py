@@ -16,7 +16,7 @@ from autograder.course.settings import grading_config
 from autograder.grading import node_states
 from autograder.grading.notebook import play_process
 from autograder.maelstrom import services, validation
-from autograder.play import replay
+from autograder.play import moves, replay, run
 from autograder.report.logs import page, rows
 from labs.node.hosts import (
     control,
@@ -84,10 +84,10 @@ ENFORCED = {
     "Items that a node's": state_recorder.MAX_TRACED_ITEMS,
     "CPU time of a recorded node": limits.CPU_WHILE_RECORDED,
     "Changes in one run": state_log.MAX_VERSIONS,
-    "Moves in one game": replay.MAX_MOVES,
-    "Length of a game, in virtual time": replay.MAX_SECONDS,
-    "Length of a game, in events": replay._MAX_EVENTS,
-    "Typed characters": replay.MAX_TEXT,
+    "Moves in one game": run.MAX_MOVES,
+    "Length of a game, in virtual time": run.MAX_SECONDS,
+    "Length of a game, in events": replay.MAX_EVENTS,
+    "Typed characters": moves.MAX_TEXT,
     "Real time for a notebook": play_process.TIME_LIMIT,
     "Real time to grade": grading_config.TIME_LIMIT,
 }

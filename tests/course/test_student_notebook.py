@@ -1,4 +1,4 @@
-"""A student in JupyterLab does a step of the lock lab, and finds a bug in the game of `kv`."""
+"""A student in JupyterLab does a step of the lock lab, and finds a bug in the game of `raft`."""
 
 import re
 import shutil
@@ -10,7 +10,7 @@ from nbformat.v4 import new_code_cell
 from autograder.catalog import GIVEN, REPOSITORY
 from tests.course.jupyter_lab import TIMEOUT, jupyter_lab, opened
 from tests.course.nbgrader.courses import contents
-from tests.mutants import mutants
+from tests.grading.notebook.players import raft_with
 
 CELL, CHECK = "%%labfile lock.py", 'check("lock", "acquire_was")'
 LAPTOP_PANE = 647  # pixels of a notebook in a window of 1366 by 768
@@ -151,33 +151,44 @@ def test_from_a_wrong_cell_to_a_validated_file(browser, lab, expect, port):
 
 @pytest.mark.nightly
 def test_a_game_exposes_a_bug_and_replays_after_the_fix(browser, served, expect, port):
-    solutions, cell = REPOSITORY / "solutions", "%%labfile clerk.py"
-    mutant = mutants.read(mutants.HERE / "kv/retry_without_maybe.toml")
-    wrong = mutants.edited_files(mutant, solutions)["kv/clerk.py"]
-    lab = shutil.copytree(GIVEN / "kv", served / "game/kv")
-    shutil.copy(solutions / "kv/server.py", lab)
-    saved = nbformat.read(lab / "kv.ipynb", 4)
+    cell = "%%labfile raft.py"
+    lab = shutil.copytree(GIVEN / "raft", served / "game/raft")
+    shutil.copy(REPOSITORY / "solutions/raft/log.py", lab)
+    saved = nbformat.read(lab / "raft.ipynb", 4)
     setup = "%load_ext autograder.notebook\nfrom autograder.notebook import play"
-    saved.cells = [*map(new_code_cell, [setup, 'play("kv")', f"{cell}\n{wrong}"])]
-    nbformat.write(saved, lab / "kv.ipynb")
-    with opened(browser, port, "game/kv/kv.ipynb") as notebook:
+    saved.cells = [*map(new_code_cell, [setup, 'play("raft")', f"{cell}\n{raft_with('1 / 0')}"])]
+    nbformat.write(saved, lab / "raft.ipynb")
+    with opened(browser, port, "game/raft/raft.ipynb") as notebook:
         notebook.menu("Run", "Run All Cells")
-        output, keyboard = notebook.cell("play(").locator(".jp-OutputArea"), notebook.page.keyboard
+        page, output = notebook.page, notebook.cell("play(").locator(".jp-OutputArea")
         expect(notebook.cell(cell).locator(".jp-InputPrompt")).to_contain_text("3")
+        output.scroll_into_view_if_needed()
         expect(output).to_contain_text("Time is paused")
-        output.get_by_title("Lose next reply c1").click()
-        expect(output).to_contain_text("will lose a reply")
-        output.get_by_label("c1 value").click()
-        for key in (*"<b>", "Tab", "Tab", "Enter"):
-            keyboard.press(key)
-        expect(output).to_contain_text('Move 2: put("c1", "x", "<b>")')
-        expect(output.get_by_title("Put c1")).to_be_focused()
-        press(output, "+1 s")
-        expect(output.get_by_role("alert")).to_contain_text("Stopped at move 3 of 3")
+        assert output.bounding_box()["height"] < LAPTOP_PANE
+        for key, label in ("Space", "Pause"), ("Space", "Run"):
+            output.get_by_role("slider").press(key)
+            expect(output.locator(".play-run")).to_have_text(label)
+        page.keyboard.press("ArrowRight")
+        expect(output).to_contain_text("term 1")
+        output.get_by_label("n1 command").click()
+        for key in ("x", "Enter"):
+            page.keyboard.press(key)
+        expect(output).to_contain_text("ZeroDivisionError")
         expect(press(output, "Save as a test")).to_contain_text("Saved test_my_game.py")
 
-        notebook.type(cell, f"{cell}\n{(solutions / 'kv/clerk.py').read_text()}")
-        expect(output).to_contain_text("Done: make a put end in Maybe")
-        expect(output.get_by_label("c1 value")).to_have_value("<b>")
-        expect(output.get_by_text("needs a running kernel")).to_be_hidden()
-        assert output.bounding_box()["height"] < LAPTOP_PANE
+        notebook.type(cell, f"{cell}\n{raft_with('pass')}")
+        expect(page.locator(".jp-InputPrompt", has_text="4")).to_be_attached()
+        output.scroll_into_view_if_needed()
+        expect(output).not_to_contain_text("ZeroDivisionError")
+        expect(output.get_by_text("reload the page")).to_be_hidden()
+
+        notebook.save()
+        page.reload()
+        expect(output).to_contain_text('Move 1: submit("n1", "x")')
+        notebook.menu("Kernel", "Restart Kernel…")
+        page.get_by_role("button", name="Confirm Kernel Restart").click()
+        expect(output).to_contain_text("The kernel has stopped")
+        notebook.run("%load_ext")
+        notebook.run("play(")
+        expect(output).not_to_contain_text("The kernel has stopped")
+        expect(output).to_contain_text('Move 1: submit("n1", "x")')

@@ -61,7 +61,7 @@ class PlayWidget(anywidget.AnyWidget):
         kernel.display({**data, "text/plain": ""}, metadata=metadata, raw=True)
 
     def _receive(self, _widget: object, content: dict[str, Any], _buffers: object) -> None:
-        self.game = content.get("game", self.game)
+        self.game = content.get("game") or self.game
         reply = self.session.reply_to(content["message"])
         self.code = reply["code"]
         self.send({"id": content["id"], **reply})
