@@ -543,7 +543,7 @@ NAMES: dict[str, str] = {
         Body=autograder.cluster.hosts.base:NodeHandle
         Fate=autograder.cluster.hosts.base:ExitStatus Host=autograder.cluster.hosts.base:Host""",
     "cluster.network": """
-        Installed=InstalledRule LEAST_DELAY=_MIN_DELAY MOST_DELAY=_MAX_DELAY Wire=WireMessage
+        Installed=InstalledRule LEAST_DELAY=_MIN_DELAY MOST_DELAY=MAX_DELAY Wire=WireMessage
         require_text=_require_utf8""",
     "cluster.plan": """
         FATE=_DELAYS_PATTERN Fate=Delays LOOP=_LOOP_PATTERN MOST=_MAX_ROUNDS NOTHING=_EMPTY_PLAN

@@ -18,7 +18,7 @@ from autograder.cluster.rules import Rule
 from autograder.cluster.trace import Message
 from labs.node.messages import DECODE_ERRORS, Header
 
-_MIN_DELAY, _MAX_DELAY = 50, 500  # the latency of a healthy link, in microseconds
+_MIN_DELAY, MAX_DELAY = 50, 500  # the latency of a healthy link, in microseconds
 
 
 class Body(Header):
@@ -323,11 +323,11 @@ class Network:
         if self._replay is not None:
             extra_delays = self._replay.through(self._installed, message)
         elif not self._installed:
-            return [_MIN_DELAY + int(random.random() * (_MAX_DELAY - _MIN_DELAY))]
+            return [_MIN_DELAY + int(random.random() * (MAX_DELAY - _MIN_DELAY))]
         else:
             extra_delays = rules.through((i.rule for i in self._installed), message, random)
         return [
-            int(seconds * 1e6) + _MIN_DELAY + int(random.random() * (_MAX_DELAY - _MIN_DELAY))
+            int(seconds * 1e6) + _MIN_DELAY + int(random.random() * (MAX_DELAY - _MIN_DELAY))
             for seconds in extra_delays
         ]
 

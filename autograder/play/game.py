@@ -56,6 +56,7 @@ class Game(ABC):
         self.in_flight = InFlight(cluster)
         self.narration: list[Line] = []
         self.reached: dict[str, int] = {}
+        self._last_drops = Line(0, "", ""), 0  # their sentence and their number
         self._arrived = asyncio.Event()
         self._turns: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self._calls = Counter[str]()
@@ -95,7 +96,7 @@ class Game(ABC):
         """Lose the oldest message of a type that is on its way between two nodes, after `skip` others."""
         if message := self.in_flight.find(src, dest, type, skip):
             self.in_flight.drop(message)
-            self._say(f"{self._name_of(message)} is dropped", "bad")
+            self._narrate_drop(message)
 
     async def hold_message(self, src: str, dest: str, type: str, skip: int = 0) -> None:
         """Stop such a message until it is released."""
@@ -141,6 +142,17 @@ class Game(ABC):
             self.reached[id] = self.cluster.engine.now
             [goal] = (each for each in self.GOALS if each.id == id)
             self._say(f"Goal reached: {goal.title}", "goal")
+
+    def _narrate_drop(self, message: Message) -> None:
+        """Narrate a drop. Several at one moment share a sentence, or they would crowd out the others."""
+        sentence, number = self._last_drops
+        if sentence.time == self.cluster.engine.now and self.narration[-1:] == [sentence]:
+            self.narration.pop()
+            self._say(f"{number + 1} messages are dropped", "bad")
+        else:
+            number = 0
+            self._say(f"{self._name_of(message)} is dropped", "bad")
+        self._last_drops = self.narration[-1], number + 1
 
     def _name_of(self, message: Message) -> str:
         names = {each.address: each.id for each in self.picture() if isinstance(each, Actor)}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 
 from autograder.cluster.cluster import Cluster
+from autograder.cluster.network import MAX_DELAY
 from autograder.cluster.trace import Event, Message
 
 
@@ -21,13 +22,14 @@ class InFlight:
         self.dropped: set[int] = set()
         self._cluster = cluster
         self._messages: dict[int, Message] = {}
+        self._sent: dict[int, int] = {}  # their times
         cluster.trace.watchers.append(self._follow)
 
     def _follow(self, event: Event) -> None:
         if (message := event.message) is None:
             return
         if event.kind == "send":
-            self._messages[message.number] = message
+            self._messages[message.number], self._sent[message.number] = message, event.now
         else:
             self._messages.pop(message.number, None)
 
@@ -57,7 +59,8 @@ class InFlight:
         self.holds[message.number].append(self._cluster.engine.now)
 
     def release(self, message: Message) -> None:
-        """Let a held message travel on, for half of the usual time."""
-        cluster = self._cluster
-        self.holds[message.number].append(cluster.engine.now)
-        cluster.deliver_at(cluster.engine.now + int(cluster.network.latency * 1e6 / 2), message)
+        """Let a held message travel on for half of the usual time. It never arrives early."""
+        now, latency = self._cluster.engine.now, round(self._cluster.network.latency * 1e6)
+        self.holds[message.number].append(now)
+        earliest = self._sent[message.number] + latency + MAX_DELAY
+        self._cluster.deliver_at(max(now + latency // 2, earliest), message)

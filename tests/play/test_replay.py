@@ -71,13 +71,13 @@ def test_dropped_message_never_arrives():
     assert said(recording)[-1] == "The message from c1 to n1 is dropped"
 
 
-@pytest.mark.parametrize("held_for", [0.0, 0.02])
-def test_held_message_arrives_once_after_its_release(held_for):
+@pytest.mark.parametrize(("held_for", "remaining"), [(0.0, 4_506), (0.02, 2_500)])
+def test_held_message_arrives_once_after_its_release(held_for, remaining):
     held = [PUT, ("hold_message", *REQUEST), ("hold_message", *REQUEST), ("wait", held_for)]
     assert fates(play("kv", held)) == [("put", "underway")]
     released = play("kv", [*held, *[("release_message", *REQUEST)] * 2, ("wait", 0.03)])
     assert fates(released) == [("put", "arrived"), ("put_ok", "arrived")]
-    assert released.flights[0].ended == released.flights[0].holds[1] + 2_500
+    assert released.flights[0].ended == released.flights[0].holds[1] + remaining
 
 
 def test_held_message_can_be_overtaken_and_dropped():
@@ -231,7 +231,7 @@ def test_client_has_the_fields_of_its_clerk():
     "statement",
     [
         "print('private')",
-        "KVServer.get.__code__ = (lambda self, request: 'private' / 0).__code__",
+        "KVServer.__init__ = lambda self: {}['private']",
         "raise NotImplementedError('private is not written yet')",
     ],
 )

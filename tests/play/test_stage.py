@@ -111,7 +111,9 @@ def test_next_event_narrates_an_election_and_skips_heartbeats(stage, address):
     stage.press("Next event", "Next event")
     assert "n3 wins term 1" in stage.text("said")
     stage.page.emulate_media(reduced_motion="reduce")
-    stage.press(*["Next event"] * 4)
+    stage.press("Next event")
+    assert "→ n3: accepts up to index 1, term 1 (and 1 more)" in stage.text("said")
+    stage.press(*["Next event"] * 3)
     assert stage.seconds < 1
     assert "Nothing new happens" in stage.text("notice")
     stage.page.locator(".play-log summary").click()
@@ -141,9 +143,9 @@ def test_rewinding_needs_no_python_and_a_move_continues_from_there(stage, addres
 def test_timeline_can_be_dragged_but_not_into_the_future(stage, address):
     stage.open(address).press("+1 s", "+1 s")
     box, mouse = stage.page.get_by_role("slider").bounding_box(), stage.page.mouse
-    mouse.move(box["x"] + 0.4 * box["width"], box["y"] + 10)
+    mouse.move(box["x"] + 0.5 * box["width"], box["y"] + 10)
     mouse.down()
-    mouse.move(box["x"] + 0.2 * box["width"], box["y"] + 10)
+    mouse.move(box["x"] + 0.25 * box["width"], box["y"] + 10)
     assert 0.7 < stage.seconds < 1.1
     mouse.move(box["x"] + 0.9 * box["width"], box["y"] + 10)
     assert round(stage.seconds) == 2

@@ -17,7 +17,7 @@ from autograder.suites.support.wire import cites
 from autograder.testing import Failure, Kind, Requirement, Violation, suite_of
 from tests.helpers import run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, read
-from tests.play.games import WAIT, mutant_root, screen_of, text_of
+from tests.play.games import WAIT, mutant_root, play, reached
 
 SLOW = Requirement(None, Kind.PROGRESS, "It is fast.")
 
@@ -58,8 +58,7 @@ def test_a_failure_does_not_depend_on_descriptions(
 
 def test_a_goal_does_not_depend_on_descriptions(monkeypatch) -> None:
     reword_events(monkeypatch)
-    screen = screen_of("lock", [("lose_reply", "c1"), ("acquire", "c1"), WAIT])
-    assert text_of(screen, "goals").count("Done") == 1
+    assert len(reached(play("lock", [("lose_reply", "c1"), ("acquire", "c1"), WAIT]))) == 1
 
 
 def test_a_requirement_is_not_recognized_by_its_sentence() -> None:

@@ -13,7 +13,7 @@ class ActorView {
     this.actions = actions;
     this.note = make("small");
     this.disc = makeButton("", () => actions.select(id), "play-disc");
-    this.disc.append(make("b", "", id), this.note);
+    this.disc.append(make("b", id.length > 3 ? "is-long" : "", id), this.note);
     this.status = make("div", "play-status");
     this.chips = make("div", "play-chips");
     this.controls = make("div", "play-actions");
@@ -37,8 +37,8 @@ class ActorView {
     this.status.title = status;
     this.chips.replaceChildren(...chips.map(makeChip));
     this.offered = buttons;
-    const controls = buttons.flatMap((button, n) => [...(button.fields ?? []).map((field) => this.drawField(field)), this.drawButton(button, n, mode === "playing")]);
-    setChildren(this.controls, [...new Set(controls)]);
+    const fields = buttons.flatMap((button) => button.fields ?? []).map((field) => this.drawField(field));
+    setChildren(this.controls, [...new Set(fields), ...buttons.map((button, n) => this.drawButton(button, n, mode === "playing"))]);
   }
 
   /** @param {Field} field */

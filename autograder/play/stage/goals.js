@@ -14,7 +14,10 @@ export class Goals {
     this.list = make("div", "play-bar");
     this.text = make("span", "play-detail");
     this.hint = make("div", "play-hint");
-    this.hintButton = makeButton("Hint", () => this.showHint(this.hint.hidden));
+    this.hintButton = makeButton("Hint", () => {
+      this.showHint(this.hint.hidden);
+      this.hint.scrollIntoView({ block: "nearest" });
+    });
     this.setUp = makeButton("", () => this.goal && actions.setUp(this.goal.options));
     this.show = makeButton("Show me", () => this.goal && actions.show(this.goal.id));
     const task = make("div", "play-bar play-task", this.text, this.setUp, this.hintButton, this.show);

@@ -19,7 +19,8 @@ function progressOf({ sent, ended, isLost, holds }, time, latency) {
   if (ended === sent) return Math.min(unhindered(time), CUT_AT);
   if (holds.length && holds[0] <= time) {
     const stopped = unhindered(holds[0]), released = holds.length % 2 ? Infinity : holds[holds.length - 1];
-    return isLost || time < released ? stopped : Math.min(1, stopped + (1 - stopped) * (time - released) / (latency / 2));
+    const remaining = ended === null ? latency : ended - released;
+    return isLost || time < released ? stopped : Math.min(1, stopped + (1 - stopped) * (time - released) / remaining);
   }
   if (ended !== null && time >= ended) return isLost ? unhindered(ended) : 1;
   return unhindered(time);

@@ -121,7 +121,18 @@ export class Reel {
    */
   sentencesAt(time) {
     const { narration } = this.recording, said = countUntil(narration, time, ([when]) => when);
-    return narration.slice(Math.max(0, said - 3), said).filter(([when]) => narration[said - 1][0] - when <= TOGETHER);
+    return narration.slice(Math.max(0, said - 4), said).filter(([when]) => narration[said - 1][0] - when <= TOGETHER);
+  }
+
+  /**
+   * Return the messages that have just been sent, are not routine, and have no sentence of their own.
+   * @param {number} time
+   */
+  unnarratedAt(time) {
+    const said = this.sentencesAt(time).at(-1)?.[0] ?? -Infinity;
+    return this.flightsAt(time, this.recording.latency).filter((flight) => (
+      !flight.isRoutine && flight.sent > said + TOGETHER && flight.sent > time - this.recording.latency
+    ));
   }
 
   /** @param {string} address */

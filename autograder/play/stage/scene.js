@@ -3,7 +3,7 @@
 /** @import { Reel } from "./reel.js" */
 /** @import { Flight, Move } from "./types.js" */
 import { Actors } from "./actors.js";
-import { formatTime, make, makeSvg, setAttributes, setText } from "./html.js";
+import { formatTime, looks, make, makeSvg, setAttributes, setText } from "./html.js";
 import { Packets } from "./packets.js";
 import { Tables } from "./tables.js";
 
@@ -41,11 +41,30 @@ export class Scene {
     this.packets.draw(reel, time, rate, actors, selection.message);
     this.tables.draw(reel.rowsAt(time));
     setText(this.legend, legend);
-    const sentences = reel.sentencesAt(time), last = sentences.at(-1), hasStopped = stop && time >= end;
-    const words = sentences.map(([, text]) => (/[.?]$/.test(text) ? text : `${text}.`)).join(" ");
-    setText(this.words, hasStopped ? stop.headline : words || opening);
-    setText(this.when, last && !hasStopped ? formatTime(last[0]) : "");
-    const look = hasStopped ? "stopped" : sentences.some(([, , each]) => each === "goal") ? "goal" : last?.[2];
-    setAttributes(this.said, { class: `play-said${look ? ` is-${look}` : ""}` });
+    if (stop && time >= end) this.say(stop.headline, undefined, "stopped");
+    else this.narrate(reel, time, rate === 0, opening);
+  }
+
+  /**
+   * Show the latest sentences. While time stands still, a later message takes their place, so that each event has its words.
+   * @type {(reel: Reel, time: number, isStill: boolean, opening: string) => void}
+   */
+  narrate(reel, time, isStill, opening) {
+    const [flight, ...others] = isStill ? reel.unnarratedAt(time) : [];
+    const sentences = reel.sentencesAt(time), last = sentences.at(-1);
+    if (flight) {
+      const more = others.length ? ` (and ${others.length} more)` : "";
+      this.say(`${reel.routeOf(flight)}: ${flight.label.detail}${more}`, flight.sent, "");
+    } else if (last) {
+      const words = sentences.map(([, text]) => (/[.?]$/.test(text) ? text : `${text}.`)).join(" ");
+      this.say(words, last[0], sentences.some(([, , look]) => look === "goal") ? "goal" : last[2]);
+    } else this.say(opening, undefined, "");
+  }
+
+  /** @type {(words: string, time: number | undefined, look: string) => void} */
+  say(words, time, look) {
+    setText(this.words, words);
+    setText(this.when, time === undefined ? "" : formatTime(time));
+    setAttributes(this.said, { class: `play-said ${looks(look)}` });
   }
 }

@@ -2,7 +2,7 @@
 /** @import { Reel } from "./reel.js" */
 import { formatTime, make, makeButton, setAttributes } from "./html.js";
 
-const GROWTH = 5e6; // microseconds by which a live game's timeline grows, so that its marks rarely shift
+const LENGTHS = [1, 2, 4, 8, 15, 30, 60, 90].map((seconds) => seconds * 1e6); // of a live game's timeline, whose marks should rarely shift
 
 export class Timeline {
   /** @param {(time: number) => void} seek */
@@ -18,7 +18,7 @@ export class Timeline {
 
   /** @type {(reel: Reel, time: number, horizon: number, canGrow: boolean) => void} */
   draw(reel, time, horizon, canGrow) {
-    const min = reel.recording.begin, max = canGrow ? GROWTH * (Math.floor(horizon / GROWTH) + 1) : Math.max(horizon, min + 1);
+    const min = reel.recording.begin, max = (canGrow && LENGTHS.find((length) => length > horizon)) || Math.max(horizon, min + 1);
     /** @type {(when: number) => string} */
     const percent = (when) => `${100 * (when - min) / (max - min)}%`;
     setAttributes(this.slider, { min, max, "aria-valuetext": formatTime(time) }).valueAsNumber = Math.round(time);
