@@ -22,6 +22,8 @@ CRASH, RESTART = ("crash_mover",), ("restart_mover",)
 UNTIL_FROZEN = "wait", 0.042
 CORRECT = [SOLUTIONS, *sorted(DESIGNS.glob("shards_*"))]
 MUTANTS = sorted(path.stem for path in (mutants.HERE / LAB).glob("*.toml"))
+# This group rejects shards that it has acknowledged, which no message shows until a client asks.
+MUTANTS.remove("one_away_all_away")
 PROBES = [key_in(shard) for shard in range(SHARDS)]
 GET_COMMANDS = {
     "shards_in_phases": lambda key: json.dumps({"do": "get", "key": key}),
@@ -134,6 +136,12 @@ def test_shard_that_a_group_serves_while_frozen_is_unconfirmed(tmp_path):
     root = mutant_root(f"{LAB}/copied_and_switched", tmp_path)
     recording = play(LAB, [PUT, WAIT, JOIN, UNTIL_FROZEN, CRASH, GET, WAIT], root)
     assert rows(recording, "shard")["A"][-1].look == "unconfirmed"
+
+
+def test_shard_that_its_owner_rejects_is_unconfirmed(tmp_path):
+    root = mutant_root(f"{LAB}/one_away_all_away", tmp_path)
+    recording = play(LAB, [JOIN, UNTIL_FROZEN, CRASH, ("get", "c1", "x"), ("wait", 0.1)], root)
+    assert rows(recording, "shard")["A"][shard_of("x")].look == "unconfirmed"
 
 
 def test_example_is_narrated_and_labeled():

@@ -59,7 +59,9 @@ class Game(StoreGame):
         ("get", "c1", KEY),
         ("wait", 0.2),
     )
-    LEGEND = "Shards and keys, as the groups' replies report them. ❄: frozen. ?: moved, unconfirmed."
+    LEGEND = (
+        "Shards and keys, as the groups' replies report them. ❄: frozen. ?: moved, unconfirmed."
+    )
     PACE = Pace(idle=0.5)
     HEIGHT = 300
 
