@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.labels import format_value
 from autograder.play.goals import Goal
@@ -17,7 +15,7 @@ from autograder.suites.support.store_game import StoreGame
 from autograder.suites.support.store_traffic import Exchange, StoreTraffic, key_table
 from autograder.testing import Message
 
-_CLIENTS = {"c1": Place(0, 14, "left"), "c2": Place(0, 86, "left")}
+_CLIENTS = {"c1": Place(0, 10, "left"), "c2": Place(0, 90, "left")}
 _SERVER = Place(100, 50, "right")
 _LOSSES = {"request": "request from", "reply": "reply to"}
 
@@ -62,20 +60,20 @@ class Game(StoreGame):
             "maybe-applied",
             "Maybe, applied",
             "Lose the reply to a put, so that it raises Maybe although it was applied.",
-            "Press Lose reply and then Put, on a client that knows the key's current version.",
+            "Lose c1's reply, and then let c1 put at the key's current version.",
         ),
         Goal(
             "maybe-not-applied",
             "Maybe, not applied",
             "Lose a put's request, so that it raises Maybe although it was not applied.",
-            "Press Lose request and Put on one client. Let the other client put before the retry.",
+            "Lose c1's request, and let c1 put. Let c2 put at the current version before c1 retries.",
         ),
     )
     LEGEND = (
-        "Version “auto” is the last one that the client has seen. "
-        "A stored version has a “?” until a get confirms it."
+        "The keys come from the server's replies, so a version has a “?” until a get confirms it. "
+        "A put's “auto” version is the last one that its client has seen."
     )
-    HEIGHT = 300
+    HEIGHT = 260
 
     async def _set_up(self) -> None:
         self._store = await start(self.cluster, 2)
@@ -115,6 +113,9 @@ class Game(StoreGame):
             self._entries[request.key] = _Entry(reply.value, reply.version, True)
         elif reply.code == MISSING and request.type == "get":
             self._entries.pop(request.key, None)
+        elif request.type == "put" and (entry := self._entries.get(request.key)):
+            # A wrong server may count a put that it rejects.
+            self._entries[request.key] = entry._replace(is_confirmed=False)
 
     def _after_call(self, call: Operation) -> None:
         client, key = call.client, call.args[0]
@@ -127,7 +128,7 @@ class Game(StoreGame):
                 self._reach("same-version")
         elif call.error == MAYBE and traffic:
             self._say(
-                f"It was {'' if traffic.is_applied else 'not '}applied, but {client} cannot know",
+                f"It has {'' if traffic.is_applied else 'not '}been applied, but {client} cannot know",
                 "bad",
             )
             if traffic.is_applied and traffic.lost_reply:
@@ -137,22 +138,25 @@ class Game(StoreGame):
 
     def picture(self) -> Iterator[Actor | Row]:
         for client, place in _CLIENTS.items():
-            yield self._lossy_client(client, place)
-        server = self._store.server.id
-        yield Actor(server, "server", _SERVER, links=[*_CLIENTS])
-        chips = {key: _chips(entry) for key, entry in self._entries.items()}
-        yield from key_table(f"keys, according to {server}'s replies", chips)
+            yield self._client(client, place)
+        yield self._server()
+        yield from key_table("keys", {key: _chips(entry) for key, entry in self._entries.items()})
 
-    def _lossy_client(self, client: str, place: Place) -> Actor:
-        armed = [kind for kind, name in _LOSSES.items() if self._will_lose(f"{name} {client}")]
-        buttons = (Button(f"Lose {kind}", f"lose_{kind}", kind not in armed) for kind in _LOSSES)
-        actor = self._client(client, place, *buttons)
-        if not armed:
-            return actor
-        warning = Chip(
-            f"will lose a {armed[0]}" if len(armed) == 1 else "will lose both", "open bad"
-        )
-        return replace(actor, chips=[*actor.chips, warning])
+    def _server(self) -> Actor:
+        """Return the server. The clients' cards are full, so it has the buttons that lose messages."""
+        buttons, armed = [], []
+        for client in _CLIENTS:
+            for kind, route in _LOSSES.items():
+                if is_armed := self._will_lose(f"{route} {client}"):
+                    armed.append(f"{client}'s {kind}")
+                label = f"Lose {client}'s {kind}"
+                buttons.append(
+                    Button(label, f"lose_{kind}", not is_armed, takes_id=False, arguments=[client])
+                )
+        status = "server"
+        if armed:
+            status = f"will lose {armed[0] if len(armed) == 1 else f'{len(armed)} messages'}"
+        return Actor(self._store.server.id, status, _SERVER, (), buttons, links=[*_CLIENTS])
 
     def describe(self, message: Message) -> Label | None:
         return self._traffic.label(message)

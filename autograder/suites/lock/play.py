@@ -15,7 +15,7 @@ from autograder.suites.support.store_traffic import Exchange, StoreTraffic, key_
 from autograder.testing import Message
 
 _NAME = "printer"
-_CLIENTS = {"c1": Place(0, 5, "left"), "c2": Place(0, 50, "left"), "c3": Place(0, 95, "left")}
+_CLIENTS = {"c1": Place(0, 0, "left"), "c2": Place(0, 50, "left"), "c3": Place(0, 100, "left")}
 _COLORS = {client: color(number) for number, client in enumerate(_CLIENTS, 1)}
 _STORE = Place(100, 50, "right")
 
@@ -56,7 +56,7 @@ class Game(game.Game):
     LEGEND = (
         "Dots are polls. “Lose reply” drops the reply to the client's next put, which raises Maybe."
     )
-    HEIGHT = 300
+    HEIGHT = 250
 
     async def _set_up(self) -> None:
         self._store, self._sections = await start_resending(self.cluster, 3)
@@ -204,31 +204,34 @@ class Game(game.Game):
         # Most events are polls, which change nothing. Every change has a sentence.
         if self._drawn != len(self.narration):
             self._drawn = len(self.narration)
-            store = Actor(self._store.id, "versioned store", _STORE, links=[*_CLIENTS])
+            armed = filter(self._will_lose_reply, self._sections.clients)
+            chips = [Chip(f"will lose {each.id}'s reply", "open bad") for each in armed]
+            store = Actor(self._store.id, "versioned store", _STORE, chips, links=[*_CLIENTS])
             clients = map(self._client, self._sections.clients)
-            self._picture = [*clients, store, *key_table("keys in the store", self._keys)]
+            self._picture = [*clients, store, *key_table("keys", self._keys)]
         return iter(self._picture)
 
     def _client(self, client: Client) -> Actor:
         is_up, holds = client.member.running, client.id in self._holders
         status, look = "idle", _COLORS[client.id]
         if not is_up:
-            status, look = "crashed with the lock" if holds else "crashed", "down"
+            status, look = "dead holder" if holds else "crashed", "down"
         elif holds:
-            status, look = "holds the lock", f"{look} leader"
+            status, look = "has the lock", f"{look} leader"
         elif method := self._running.get(client.id):
-            status = f"waiting in {method}…"
+            status = "acquiring…" if method == "acquire" else "releasing…"
         is_ready = is_up and client.id not in self._running
-        will_lose = is_up and self._will_lose(f"reply to a put of {client.id}")
         buttons = (
             Button("Acquire", "acquire", is_ready and not holds),
             Button("Release", "release", is_ready),
-            Button("Lose reply", "lose_reply", is_up and not will_lose),
+            Button("Lose reply", "lose_reply", is_up and not self._will_lose_reply(client)),
             Button("Crash", "crash", is_up),
         )
-        chips = [Chip("will lose a reply", "open bad")] if will_lose else []
         place, address = _CLIENTS[client.id], client.member.id
-        return Actor(client.id, status, place, chips, buttons, f"client {look}", address=address)
+        return Actor(client.id, status, place, (), buttons, f"client {look}", address=address)
+
+    def _will_lose_reply(self, client: Client) -> bool:
+        return client.member.running and self._will_lose(f"reply to a put of {client.id}")
 
     def describe(self, message: Message) -> Label | None:
         return self._traffic.label(message)

@@ -86,12 +86,11 @@ class StoreGame(Game):
             Field("version", "auto"),
         )
         get, put = Button("Get", "get", is_idle, fields[:1]), Button("Put", "put", is_idle, fields)
-        status, chips = (str(call), [_result(call)]) if call else ("client", [])
+        status, chips = (
+            (str(call), [_result(call)]) if call else ("client", [Chip("no call yet", "more")])
+        )
         address = self._clerks[client].address
         return Actor(client, status, place, chips, (get, put, *buttons), "client", address=address)
-
-    def _has_raised(self, code: int) -> bool:
-        return any(each.error == code for each in self.cluster.history)
 
 
 def assignment(key: object, value: object) -> str:

@@ -108,8 +108,9 @@ class Attempts:
         self.changes += 1
         last = self.latest.get(worker.id)
         if line.event == "end":
-            if last and last.calls[-1:] == [line.name]:
-                last.is_in_call = False
+            for each in self.all:  # a worker with threads can have several unfinished attempts
+                if each.worker is worker and each.calls[-1:] == [line.name]:
+                    each.is_in_call = False
             return
         task = self._task_of(line)
         if last and _continues(last, line, task):

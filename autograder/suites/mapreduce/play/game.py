@@ -187,16 +187,21 @@ class Game(game.Game):
     def _on_attempt(self, attempt: Attempt) -> None:
         worker, name = attempt.worker, self._name(attempt)
         earlier = [each for each in self._attempts.all[:-1] if attempt.repeats(each)]
+        start = f"{worker.id} {'starts' if attempt.calls else 'is assigned'} {name}"
         if not worker.running:
             self._say(f"The coordinator assigns {name} to {worker.id}, which is gone", "bad")
         elif not earlier:
-            self._say(f"{worker.id} {'starts' if attempt.calls else 'is assigned'} {name}")
+            self._say(start)
         elif (last := earlier[-1]).worker is worker or last.has_ended:
-            self._say(f"{worker.id} repeats {name}")
+            self._say(
+                f"{start} again"
+                if last.worker is worker
+                else f"{start}, which {last.worker.id} has run"
+            )
         else:
             after = f"{attempt.since - last.since:.1f} s"
             self._say(f"After {after}, {worker.id} takes over {name} from {last.worker.id}", "good")
-            if last.worker.id in self._killed:
+            if last.worker.id in self._killed and last is self._attempts.latest[last.worker.id]:
                 self._reach("killed-worker")
         if worker.running:
             unfinished = (each for each in earlier if each.worker.paused and not each.has_ended)
@@ -267,7 +272,7 @@ class Game(game.Game):
         worker = attempt.worker
         if attempt.has_ended:
             return ""
-        if attempt is not self._attempts.latest[worker.id]:
+        if not attempt.calls and attempt is not self._attempts.latest[worker.id]:
             return "never began"
         if not worker.running:
             return "killed" if worker.id in self._killed else "exited"
