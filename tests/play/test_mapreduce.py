@@ -139,6 +139,7 @@ def test_job_that_never_reassigns_only_waits(tmp_path):
     recording = play(LAB, [WAIT, KILL, ("wait", 30)], root_of(LAB, "no_reassignment", tmp_path))
     assert recording.stop is None
     assert said(recording)[-1] == "No worker has taken over map a.txt yet"
+    assert tasks(recording, 12.5)["map a.txt"] == ["w1 killed", "■■■■■■■■■■ 12 s, overdue"]
 
 
 class Comparison:

@@ -350,4 +350,5 @@ def _timeout_chip(seconds: float) -> Chip:
     whole, limit = int(seconds), int(TASK_TIMEOUT)
     bar = "■" * min(whole, limit) + "□" * (limit - whole)
     title = f"{whole} s since the assignment; the timeout is {limit} s"
-    return Chip(f"{bar} {whole} s of {limit}", f"{color(2)} open", title=title)
+    text = f"{whole} s of {limit}" if whole < limit else f"{whole} s, overdue"
+    return Chip(f"{bar} {text}", f"{color(2)} open", title=title)
