@@ -181,9 +181,8 @@ def test_finished_lab_opens_its_game_running_and_keeps_the_readers_moves(player)
     moves = [move for move in game_of("kv").EXAMPLE if move[0] != "wait"]
     assert player.page.locator(".play-mark").count() == len(moves)
     assert player.page.locator("#play-pane").evaluate(FITS)
-    assert player.page.locator("#game-banner .primary").get_attribute("href").endswith(".html")
-    with player.page.expect_download():
-        player.click("Share your game")
+    next_lab = player.page.get_by_role("link", name="Next lab")
+    assert next_lab.get_attribute("href") == "workspace-lock.html"
 
     player.move("Reset")
     player.see(".play-log b", "No move yet")
@@ -244,6 +243,8 @@ def test_front_page_leads_to_a_moving_game_without_python(browser, address):
         links.first.click()
         visitor.see(".play-label", RECORDED)
         visitor.see_time_pass()
+        visitor.page.keyboard.press("Space")
+        visitor.see(".play-run", "Run")
         assert visitor.page.workers == []
         with visitor.page.expect_worker():
             visitor.show("step")

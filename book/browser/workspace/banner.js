@@ -1,5 +1,5 @@
 // The banners above the tests and beside the game, which announce a finished step or lab and offer the next action.
-import { button, element, link } from "../dom.js";
+import { element, link } from "../dom.js";
 import { progressOf } from "../passes.js";
 import { runButton } from "../python.js";
 import { onChange } from "../storage.js";
@@ -87,11 +87,12 @@ export function updateBanner(step, progress, isRunning, run) {
   if (offersGame) box.append(link("Watch it run", endingAddress()));
 }
 
-/** @param {() => void} share */
-export function setUpGameBanner(share) {
-  const banner = /** @type {HTMLElement} */ (document.getElementById("game-banner"));
-  const next = lab.next ? Object.assign(link(`Next: ${lab.next.title}`, lab.next.address), { className: "primary" }) : "";
-  banner.append(element("p", "", "✓ You finished the lab."), button("Share your game", share), next);
+/** Beside a finished lab's game, offer the next page of the main path, and the next lab. */
+export function setUpGameBanner() {
+  const banner = /** @type {HTMLElement} */ (document.getElementById("game-banner")), { next, nextLab } = lab;
+  const links = [next && link(`Read: ${next.title}`, next.address), nextLab && link(`Next lab: ${nextLab.title}`, nextLab.address)].filter(Boolean);
+  links.at(-1)?.classList.add("primary");
+  banner.append(element("p", "", "✓ You finished the lab."), ...links);
   const update = () => (banner.hidden = !isLabFinished(progressOf(lab)));
   update();
   onChange(update);

@@ -130,7 +130,7 @@ export function restoreCursor({ id, aliases }) {
   if (![id, ...aliases].includes(step) || !opened.has(file) || length !== contents(file).length || ![anchor, head].every(isInside)) return;
   const view = showFile(file);
   revealRange(view, anchor, head);
-  view.focus();
+  if (document.body.dataset.pane !== "play") view.focus();
 }
 
 const markedIn = (file) => marked.filter((each) => each.file === file);

@@ -9,7 +9,7 @@ import { openDialog } from "./dialog.js";
 import { currentOwnFile, restoreCursor, revealFunction, saveCursor, setUpFiles, showFilesOf } from "./files.js";
 import { byId, handout, lab, stepsAndEnding } from "./lab.js";
 import { setAddress, setUpLayout, showPane } from "./layout.js";
-import { interruptGame, isPlaying, isStub, openGame, replay, setUpPlay, shareGame } from "./play.js";
+import { interruptGame, isPlaying, isStub, openGame, replay, setUpPlay } from "./play.js";
 import { isUnfinished } from "./results.js";
 import { namesInStep, setUpChecklist, showStep } from "./steps.js";
 import { runTests, setUpTests, showTestsOf } from "./tests.js";
@@ -30,7 +30,8 @@ function open(next) {
   saveRecord(LAST_STEP, step.id);
   showStep(step, runTests);
   showTestsOf(step);
-  showFilesOf(step, namesInStep()).focus();
+  const editor = showFilesOf(step, namesInStep());
+  if (!isPlaying()) editor.focus(); // or a key that is meant for the game would replace the selected stub
 }
 
 function initialStep() {
@@ -48,13 +49,14 @@ function followGameLink(event) {
   const { searchParams, hash } = new URL(href, location.href), next = stepWithId(hash.slice(1));
   if (!href || !searchParams.has("play")) return;
   event.preventDefault();
+  showPane("play");
   if (next) open(next);
   play(searchParams.get("play"));
 }
 
 function setUpGame() {
   setUpPlay();
-  setUpGameBanner(shareGame);
+  setUpGameBanner();
   addEventListener("click", followGameLink);
   const goal = new URLSearchParams(location.search).get("play") ?? "";
   const isNewVisit = performance.getEntriesByType("navigation")[0]?.type === "navigate";

@@ -184,7 +184,7 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
             play_tab="" if workspace.lab in playable_labs() else "hidden",
             mode_switch=workspace.mode_switch,
             handout=render(labs, workspace.lab),
-            data=script_json(_describe(workspace, labs)),
+            data=script_json(_describe(workspace, labs) | _next_lab(workspace, workspaces)),
         )
         (html / workspace.address).write_text(page, encoding="utf-8")
 
@@ -228,6 +228,12 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
         },
         "next": workspace.next,
     }
+
+
+def _next_lab(workspace: Workspace, workspaces: list[Workspace]) -> dict[str, object]:
+    later = workspaces[workspaces.index(workspace) + 1 :]
+    found = next((each for each in later if each.name in MAIN_LABS), None)
+    return {"nextLab": found and {"title": LABS[found.lab].title, "address": found.address}}
 
 
 def _describe_game(lab: str) -> dict[str, object]:

@@ -117,14 +117,15 @@ function followEdits() {
 }
 
 /** Show the Play tab, and in it the challenge `goal` if there is one. */
-export function openGame({ goal = "", startsOver = false } = {}) {
+export async function openGame({ goal = "", startsOver = false } = {}) {
   if (goal) loadPlayer().choose(goal);
   showPane("play");
   setAddress({ play: goal });
-  replay({ startsOver });
+  await replay({ startsOver });
+  // The stage's keys then work at once, unless the reader has gone elsewhere meanwhile.
+  const stage = /** @type {HTMLElement?} */ (pane.querySelector(".play-night"));
+  if (document.activeElement?.matches("body, #pane-tabs *")) stage?.focus({ preventScroll: true });
 }
-
-export const shareGame = () => loadPlayer().share();
 
 export function setUpPlay() {
   followEdits();
