@@ -92,7 +92,7 @@ def _show_widget(lab: str, seed: int | None, challenge: str, root: Path) -> None
     widget = PlayWidget(Session(lab, root), seed, challenge, game)
     html = f'{_DELAY_ADVICE}<p class="play-advice play-advice-{lab}">{escaped(_NO_WIDGET)}</p>'
     _games[lab] = widget, kernel.display(_note(html, _NO_WIDGET), raw=True, display_id=True)
-    widget.show()
+    kernel.display(widget)
 
 
 def _close_game(lab: str) -> dict[str, Any] | None:

@@ -92,7 +92,7 @@ class NotebookHost {
   // ---- the kernel ----
 
   /**
-   * Send a message until the kernel replies. A kernel may discard its queue after a cell's error.
+   * Send a poll once, and any other message until the kernel replies. A kernel may discard its queue after a cell's error.
    * @type {(message: {type: string, [field: string]: unknown}) => Promise<Reply>}
    */
   async call(message) {
@@ -116,9 +116,11 @@ class NotebookHost {
         this.noteCode(reply.code);
         return reply;
       }
-      if (message.type !== "poll") this.warning.textContent = SILENT;
+      if (message.type === "poll") break;
+      this.warning.textContent = SILENT;
     }
-    return { id, code: this.code, error: "The game is closed." };
+    this.awaited.delete(id);
+    return { id, code: this.code, error: "The kernel has not replied." };
   }
 
   /** @param {Code} code */
@@ -132,8 +134,8 @@ class NotebookHost {
   async pollForEdits() {
     while (this.isOpen) {
       await sleep(POLL_MS);
-      const isWatched = this.isVisible && !document.hidden && Date.now() - this.lastActivity < UNATTENDED_MS;
-      if (isWatched || this.unsent) await this.call({ type: "poll" });
+      const isNeeded = (this.isVisible && !document.hidden) || this.unsent;
+      if (isNeeded && Date.now() - this.lastActivity < UNATTENDED_MS) await this.call({ type: "poll" });
     }
   }
 

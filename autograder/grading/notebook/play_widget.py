@@ -9,7 +9,6 @@ from typing import Any
 import anywidget
 import traitlets
 
-from autograder.grading.notebook import kernel
 from autograder.grading.notebook.play_session import Session, read_example
 from autograder.play import stage
 
@@ -55,10 +54,8 @@ class PlayWidget(anywidget.AnyWidget):
         super().__init__(setup=setup, code=code, game=game)
         self.on_msg(self._receive)
 
-    def show(self) -> None:
-        """Display the widget. A front end without widgets shows nothing in its place."""
-        data, metadata = self._repr_mimebundle_() or ({}, {})  # Colab needs the metadata
-        kernel.display({**data, "text/plain": ""}, metadata=metadata, raw=True)
+    def __repr__(self) -> str:
+        return ""  # a front end without widgets shows this below the advice
 
     def _receive(self, _widget: object, content: dict[str, Any], _buffers: object) -> None:
         self.game = content.get("game") or self.game

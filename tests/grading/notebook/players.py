@@ -34,8 +34,8 @@ class Student:
     def widget(self):
         return live_play._games["raft"][0]
 
-    def display(self, data, **options):
-        self.outputs.append(shown := dict(data))
+    def display(self, value, raw=False, **options):
+        self.outputs.append(shown := value if raw else {"text/plain": repr(value)})
         return SimpleNamespace(update=lambda data, raw: shown.update(data))
 
     def edit(self, statement):
