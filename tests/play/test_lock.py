@@ -55,7 +55,7 @@ def test_get_that_resolves_maybe_is_listed_and_narrated():
     listed = listed_messages(recording)
     get, reply = listed[listed.index("store → p3 Maybe") + 1 :]
     assert get == "p3 → store get printer"
-    assert reply.startswith("store → p3 printer = ")
+    assert reply.startswith("store → p3 value ")
     assert "c3 reads version 3, from its own put" in said(recording)
 
 

@@ -8,7 +8,7 @@ import pytest
 from autograder.play.replay import game_of
 from autograder.suites.replicated.play.commands import Commands
 from autograder.suites.support.fake_raft import Entry
-from autograder.suites.support.store_messages import Received
+from autograder.suites.support.open_requests import Received
 from autograder.testing import GIVEN, Verdict
 from tests.mutants import mutants
 from tests.mutants.mutants import DESIGNS, SOLUTIONS
@@ -175,7 +175,10 @@ def test_replication_is_narrated_and_drawn():
     assert looks["n3 appends put x=a at index 2"] == [None, None, ["open"]]
     assert looks["A majority stores index 2: committed"] == [[], [], ["done"]]
     assert looks["n2 applies put x=a"] == [["done"]] * 3
-    assert listed_messages(recording)[-2:] == ["p1 → n3 put x=a at version 0", "n3 → p1 ok"]
+    assert listed_messages(recording)[-2:] == [
+        "p1 → n3 put x=a at version 0",
+        "n3 → p1 ok, the put is applied",
+    ]
 
 
 def test_only_a_reply_confirms_a_value_and_a_crash_clears_it():

@@ -15,12 +15,12 @@ from autograder.checkers import MAYBE
 from autograder.checkers.labels import counted, format_value
 from autograder.play.game import Game
 from autograder.play.picture import Chip, Label, Row
+from autograder.suites.support.store_labels import label_of
 from autograder.suites.support.wire import Body, decode_body
 from autograder.testing import Event, Message
 
 _SHOWN_ATTEMPTS = 10  # later ones are routine, as with a timeout that is shorter than a round trip
 _SHOWN_KEYS = 3
-_LONGEST_WORD = 6  # characters of a key or value on a traveling message
 
 
 @dataclass
@@ -78,18 +78,14 @@ class StoreTraffic:
         self._game, self._say, self._store, self._clients = game, say, store, clients
         self._by_id: dict[tuple[str, int | None], Exchange] = {}
         self._by_number: dict[int, Exchange] = {}
-        self._labels: dict[tuple[Body, Body | None, int, bool], Label] = {}
         game.cluster.trace.watchers.append(self._follow)
 
     def label(self, message: Message) -> Label | None:
         """Return the label of a get, a put or a reply to one."""
         if (exchange := self._by_number.get(message.number)) is None:
             return None
-        reply = None if message.in_reply_to is None else exchange.reply
-        key = exchange.request, reply, exchange.attempt, exchange.is_routine
-        if key not in self._labels:
-            self._labels[key] = _reply_label(exchange, reply) if reply else _request_label(exchange)
-        return self._labels[key]
+        body = exchange.request if message.in_reply_to is None else exchange.reply or Body()
+        return label_of(body, exchange.attempt, exchange.is_routine)
 
     def _follow(self, event: Event) -> None:
         if (message := event.message) is None:
@@ -179,33 +175,3 @@ def key_table(title: str, keys: Mapping[str, Sequence[Chip]]) -> Iterator[Row]:
         yield Row(title, format_value(key), keys[key])
     if not keys:
         yield Row(title, "", [Chip("none", "more")])
-
-
-def _request_label(exchange: Exchange) -> Label:
-    request = exchange.request
-    text, detail = (
-        f"{request.type} {_word(request.key, 8)}",
-        f"{request.type} {format_value(request.key)}",
-    )
-    if request.type == "put":
-        is_short = len(request.key) <= _LONGEST_WORD
-        text = f"{text}={_word(request.value)}" if is_short else f"put {_word(request.value)}"
-        detail += f" = {format_value(request.value)} at version {request.version}"
-    if exchange.attempt > 1:
-        text, detail = f"retry {text}", f"{detail}, attempt {exchange.attempt}"
-    return Label(text, detail, "ballot" if exchange.attempt > 1 else "request", exchange.is_routine)
-
-
-def _reply_label(exchange: Exchange, reply: Body) -> Label:
-    if reply.type == "get_ok":
-        text = f"{_word(reply.value)}, v{reply.version}"
-        detail = f"{format_value(exchange.request.key)} = {format_value(reply.value)}"
-        return Label(text, f"{detail} at version {reply.version}", "ok", exchange.is_routine)
-    if reply.type == "put_ok":
-        return Label("ok", "ok, the put is applied", "ok", exchange.is_routine)
-    return Label(reply.name, reply.name, "refusal", exchange.is_routine)
-
-
-def _word(text: str, longest: int = _LONGEST_WORD) -> str:
-    """Abbreviate a key or a value, such as a lock's random ID, for a traveling message."""
-    return format_value(text) if len(text) <= longest else f"{text[: longest - 2]}…"

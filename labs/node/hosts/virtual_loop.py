@@ -159,6 +159,11 @@ class VirtualLoop(AnyLoop):  # type: ignore[misc]
         heapq.heappush(self._timers, (due, next(self._order), handle))
         return handle
 
+    def skip_ahead(self, micros: int) -> None:
+        """Advance this loop's monotonic clock, so that its timers are due that much sooner."""
+        self.origin += micros
+        self._timers = [(due - micros, order, handle) for due, order, handle in self._timers]
+
     def _timer_handle_cancelled(self, handle: asyncio.TimerHandle) -> None:
         """Count a canceled timer, and purge all canceled ones once they may be most of the heap.
 

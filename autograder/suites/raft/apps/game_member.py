@@ -32,8 +32,7 @@ class Server(Member):  # type: ignore[misc]
     async def skip_ahead(self, microseconds: int) -> None:
         """Advance this node's monotonic clock, so that its timers are due that much sooner."""
         loop: Any = asyncio.get_running_loop()
-        loop.origin += microseconds
-        loop._timers = [(due - microseconds, *rest) for due, *rest in loop._timers]
+        loop.skip_ahead(microseconds)
         self._wiring.host.origin += microseconds  # for `time.monotonic`
 
 

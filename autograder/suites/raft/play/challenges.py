@@ -224,11 +224,11 @@ GOALS = (
         "figure-8",
         "Figure 8",
         "Get an old term's entry onto a majority, and yet overwritten.",
-        "Use five servers, and step with Next event. Call the leader S1, and the others S2 to S5. "
-        "(a) Submit to S1, drop its messages to all but S2, and isolate S1. "
-        "(b) Select S5 and press Time out. Isolate S5 while two votes are on their way, and submit to it. "
+        "Use five servers, and step with Next event. Call the leader S1, and the others S2 to S5.\n"
+        "(a) Submit to S1, drop its messages to all but S2, and isolate S1.\n"
+        "(b) Select S5 and press Time out. Isolate S5 while two votes are on their way, and submit to it.\n"
         "(c) Heal S1, and time it out when it has stepped down. Drop its no-ops, if any, to S2 and "
-        "S4. Isolate S1 when S3 has the command. "
+        "S4. Isolate S1 when S3 has the command.\n"
         "(d) Heal S5, and time it out when it has stepped down.",
         _show_figure_8,
         {"servers": 5},

@@ -20,7 +20,8 @@ from typing import Any, NamedTuple
 
 from autograder.checkers.labels import format_value
 from autograder.suites.support.fake_raft import Entry
-from autograder.suites.support.store_messages import Received, pair
+from autograder.suites.support.open_requests import Received
+from autograder.suites.support.store_labels import pair
 
 
 class Command(NamedTuple):

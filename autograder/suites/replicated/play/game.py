@@ -15,7 +15,8 @@ from autograder.suites.replicated.play.replicas import Replicas
 from autograder.suites.support.games import GroupGame
 from autograder.suites.support.simulated_group import SimulatedGroup
 from autograder.suites.support.store_game import StoreGame
-from autograder.suites.support.store_messages import label_of
+from autograder.suites.support.store_labels import label_of
+from autograder.suites.support.wire import decode_body
 from autograder.testing import Message, assert_linearizable
 
 _CLIENTS = {"c1": Place(0, 12, "left"), "c2": Place(0, 88, "left")}
@@ -127,4 +128,4 @@ class Game(StoreGame, GroupGame):
         yield from self._replicas.rows()
 
     def describe(self, message: Message) -> Label | None:
-        return label_of(message.body)
+        return label_of(decode_body(message))

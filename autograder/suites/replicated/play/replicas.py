@@ -14,9 +14,10 @@ from autograder.play.picture import Chip, Row, color, latest
 from autograder.sanitize import line
 from autograder.suites.replicated.play.commands import Commands, command_in
 from autograder.suites.support.fake_raft import Entry, Server
+from autograder.suites.support.open_requests import OpenRequests, Received
 from autograder.suites.support.requests import MISMATCH, MISSING
 from autograder.suites.support.simulated_group import SimulatedGroup
-from autograder.suites.support.store_messages import OpenRequests, Received, pair
+from autograder.suites.support.store_labels import pair
 from autograder.testing import Event, Message
 
 _SHOWN_ENTRIES, _SHOWN_VALUES = 10, 4

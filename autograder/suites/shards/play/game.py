@@ -15,9 +15,9 @@ from autograder.suites.shards.play import grid
 from autograder.suites.shards.play.grid import GROUPS
 from autograder.suites.shards.play.holdings import Holdings, Phase
 from autograder.suites.shards.play.labels import group_label, store_label
+from autograder.suites.support.open_requests import OpenRequests
 from autograder.suites.support.requests import WRONG_GROUP
 from autograder.suites.support.store_game import StoreGame
-from autograder.suites.support.store_messages import OpenRequests
 from autograder.testing import Event, Message
 
 _MOVER = "mover"
@@ -227,5 +227,5 @@ class Game(StoreGame):
         if message.number in self._prologue:
             return Label("setup", "a message of join(A), before the game", is_routine=True)
         if self._store.config_store.store.id in (message.src, message.dest):
-            return store_label(message.body)
-        return group_label(message.body, self._requests.answered_by(message))
+            return store_label(message)
+        return group_label(message, self._requests.answered_by(message))

@@ -14,8 +14,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from autograder.suites.shards.configs import SHARDS, shard_of
+from autograder.suites.support.open_requests import Received
 from autograder.suites.support.requests import MISSING, WRONG_GROUP
-from autograder.suites.support.store_messages import Received
 
 
 class Phase(enum.Enum):

@@ -8,14 +8,16 @@ import msgspec
 
 from autograder.play.picture import Label
 from autograder.suites.shards.configs import Config
-from autograder.suites.support.store_messages import label_of
+from autograder.suites.support.store_labels import label_of
+from autograder.suites.support.wire import decode_body
+from autograder.testing import Message
 
 _RESULTS = {"freeze_ok": "frozen", "install_ok": "installed", "delete_ok": "deleted"}
 
 
-def group_label(body: dict[str, Any], request: dict[str, Any]) -> Label | None:
+def group_label(message: Message, request: dict[str, Any]) -> Label | None:
     """Return the label of a message to or from a group. `request` is the one that it answers."""
-    match body, request:
+    match message.body, request:
         case {
             "type": "freeze" | "install" | "delete" as step,
             "shard": int(shard),
@@ -25,12 +27,12 @@ def group_label(body: dict[str, Any], request: dict[str, Any]) -> Label | None:
         case {"type": type}, {"shard": int(shard)} if type in _RESULTS:
             text = "state" if type == "freeze_ok" else "ok"
             return Label(f"{text} {shard}", f"{text}: shard {shard} is {_RESULTS[type]}", "ok")
-    return label_of(body)
+    return label_of(decode_body(message))
 
 
-def store_label(body: dict[str, Any]) -> Label | None:
+def store_label(message: Message) -> Label | None:
     """Return the label of a message to or from the configuration store."""
-    match body:
+    match message.body:
         case {"type": "get"}:
             return Label("get config", "get the configuration")
         case {"type": "put" | "get_ok" as type, "value": str(text)}:
@@ -46,4 +48,4 @@ def store_label(body: dict[str, Any]) -> Label | None:
                 if type == "put"
                 else Label(short, detail, "ok")
             )
-    return label_of(body)
+    return label_of(decode_body(message))

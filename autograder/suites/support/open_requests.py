@@ -1,13 +1,10 @@
-"""The requests that a game's servers are handling, and the labels of a versioned store's messages."""
+"""The requests that a game's servers are handling."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import Any
 
-from autograder.checkers.labels import format_value
-from autograder.error_codes import error_name
-from autograder.play.picture import Label
 from autograder.testing import Event, Message
 
 
@@ -54,26 +51,3 @@ class OpenRequests:
         """Return the body of a reply's request, or an empty one if that is unknown."""
         request = self._answered.get(reply.number)
         return request.body if request else {}
-
-
-def pair(key: object, value: object) -> str:
-    """Return a key with its value, as in `x=a`."""
-    return f"{format_value(key)}={format_value(value)}"
-
-
-def label_of(body: dict[str, Any]) -> Label | None:
-    """Return the label of a get, a put or a reply to one, or None for any other message."""
-    match body:
-        case {"type": "get", "key": key}:
-            text = f"get {format_value(key)}"
-            return Label(text, text)
-        case {"type": "put", "key": key, "value": value, "version": int(version)}:
-            return Label(f"put {pair(key, value)}", f"put {pair(key, value)} at version {version}")
-        case {"type": "get_ok", "value": value, "version": int(version)}:
-            text = f"value {format_value(value)}"
-            return Label(text, f"{text} at version {version}", "ok")
-        case {"type": "put_ok"}:
-            return Label("ok", "ok", "ok")
-        case {"type": "error", "code": int(code)}:
-            return Label(error_name(code), error_name(code), "refusal")
-    return None
