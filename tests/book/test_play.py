@@ -13,7 +13,7 @@ from autograder.play.replay import game_of, playable_labs
 from book.figures.guided_game import guided_game
 from tests.book.session import PHONE, PYTHON_TIMEOUT, WIDE, open_session
 from tests.book.test_buttons import STORE
-from tests.book.workspace import CLERK, SERVER, SOLUTION, STUB, Workspace, open_workspace
+from tests.book.workspace import CLERK, PASSED, SERVER, SOLUTION, STUB, Workspace, open_workspace
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 from tests.tiers import sampled
 
@@ -24,6 +24,12 @@ GET = "        if request.key not in"  # in the server's handler
 RECORD = "course-records/results/game/kv"
 RECORDED = "This is a recording of our solution."
 HAS_RUN = "(time) => parseFloat(document.querySelector('.play-clock').textContent) > time"
+FILL_STORAGE = """() => {
+  localStorage["course-records/versions/old"] = "x".repeat(500);
+  for (let size = 2 ** 23; size >= 1; size /= 2) {
+    try { localStorage.setItem(`filler ${size}`, "x".repeat(size)); } catch {}
+  }
+}"""
 PASS_ALL = """async () => {
   const { saveResult, stampTests } = await import("./_static/browser/workspace/results.js");
   const { tests } = JSON.parse(document.getElementById("lab").textContent), stampOf = stampTests();
@@ -157,6 +163,15 @@ def test_reload_keeps_the_tab_the_moves_and_the_moment(player):
     player.page.locator("#step h2").wait_for()
 
 
+def test_full_storage_keeps_the_game_in_its_tab_and_evicts_no_version(player):
+    player.start("kv")
+    player.page.evaluate(FILL_STORAGE)
+    player.move("Put c1")
+    player.see(".play-log b", "Move 1: put")
+    player.reload("Move 1: put")
+    assert player.page.evaluate("localStorage['course-records/versions/old']") == "x" * 500
+
+
 @pytest.mark.parametrize("stored", ["{", '{"moves": 3}'])
 def test_damaged_game_is_replaced_by_a_new_one(player, stored):
     player.clear()
@@ -192,9 +207,19 @@ def test_finished_lab_opens_its_game_running_and_keeps_the_readers_moves(player)
     player.see(".play-log b", "Move 1: get")
     assert player.page.locator(".play-mark").count() == 1
 
-    player.show("step")  # which pauses, as running the tests does
-    player.show("play")
-    player.see(".play-run", "Run")
+
+def test_leaving_the_tab_or_running_tests_pauses_the_game(player):
+    def run_first_step():
+        player.click("Run tests")
+        player.wait_for(PASSED)
+
+    player.start("kv")
+    for leave in (lambda: player.show("step"), run_first_step):
+        player.move("Run")
+        player.see_time_pass()
+        leave()
+        player.show("play")
+        assert player.text(".play-run") == "Run"
 
 
 def test_stub_shows_a_recording_until_the_reader_has_written_enough(player):
