@@ -82,7 +82,7 @@ def server_with(statement):
 def test_moves_expose_a_bug_and_run_again_after_the_fix(player, tmp_path):
     mutant = apply(read(HERE / "kv/retry_without_maybe.toml"), SOLUTIONS, tmp_path / "mutant")
     player.start("kv", {CLERK: (mutant / CLERK).read_text("utf-8")})
-    player.move("Lose reply c1", "Put c1", "+1 s")
+    player.move("Lose c1's reply n1", "Put c1", "+1 s")
     player.see(".play-said", "Stopped after move 2 of 2")
     assert "Maybe" in player.text(".play-failure")
     player.click(f"{CLERK}:")
