@@ -49,7 +49,7 @@ class VirtualEngine:
     """A discrete-event simulator. The seed determines the order of simultaneous events.
 
     Attributes:
-        before_jump: An optional observer, which receives the time of each event before the clock moves there.
+        before_jump: An observer, which receives each event's time before the clock moves there.
     """
 
     virtual = True

@@ -39,7 +39,7 @@ def random_moves(lab, seed, number=60):
 
 
 def with_message_faults(moves, flights, seed):
-    """Follow some moves with faults on all the routes of an earlier run, of which few have a message underway."""
+    """Follow some moves with faults on routes of an earlier run, of which few have a message underway."""
     random, routes = Random(seed), sorted({(each.src, each.dest, each.type) for each in flights})
     for move in moves:
         yield move

@@ -1,4 +1,4 @@
-"""The core: time, single messages, limits, typed text, failures, fields and the files that a game writes."""
+"""The core: time, single messages, limits, typed text, failures, fields and saved files."""
 
 import ast
 import re

@@ -3,6 +3,7 @@
 import subprocess
 import sys
 from contextlib import contextmanager
+from pathlib import Path
 
 import pytest
 
@@ -19,17 +20,7 @@ IS_SETTLED = """async () => {
   await player.loading;
   while (player.playhead.glide) await new Promise(requestAnimationFrame);
 }"""
-# Return the pairs of controls that cover each other, and those outside the stage.
-COLLISIONS = """() => {
-  const stage = document.querySelector(".play-stage").getBoundingClientRect();
-  const boxes = [...document.querySelectorAll(".play-disc, .play-status, .play-card .play-chip, .play-actions > *")]
-    .filter((each) => each.checkVisibility()).map((each) => [each.ariaLabel ?? each.textContent, each.getBoundingClientRect()]);
-  const overlap = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1;
-  const isOutside = (a) => a.left < stage.left - 10 || a.right > stage.right + 10 || a.top < stage.top - 6 || a.bottom > stage.bottom + 6;
-  return boxes.flatMap(([name, box], n) => [
-    ...(isOutside(box) ? [name] : []), ...boxes.slice(0, n).filter(([, other]) => overlap(box, other)).map(([other]) => `${name} / ${other}`),
-  ]);
-}"""
+COLLISIONS = Path(__file__).with_name("find_collisions.js").read_text("utf-8")
 
 
 @contextmanager
@@ -246,6 +237,17 @@ def test_failure_appears_only_when_time_reaches_it(stage, tmp_path):
         stage.type("ArrowLeft", "ArrowLeft")
         assert stage.text("failure") == ""
         assert stage.button("Get c2").get_attribute("aria-disabled") == "false"
+
+
+def test_stopped_replay_keeps_the_moves_and_marks_the_picture_as_outdated(stage, address):
+    stage.open(address).press("+1 s", "Crash n1")
+    stage.page.route(address, lambda route: route.abort(), times=1)
+    stage.press("Crash n2")
+    assert "Your moves are kept" in stage.text("notice")
+    assert stage.page.locator(".play.is-outdated").count() == 1
+    stage.press("Remove the last move")
+    assert (stage.moves, round(stage.seconds)) == ([["crash", "n1"]], 1)
+    assert stage.page.locator(".play.is-outdated").count() == 0
 
 
 def test_show_me_reaches_its_challenge(stage, address):

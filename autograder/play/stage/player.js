@@ -159,6 +159,7 @@ export class Player {
   fail(error) {
     const { game } = this, shorter = { ...game, moves: withoutLastMove(game.moves), time: 0, horizon: 0 };
     this.playhead.pause();
+    this.screen.element.classList.toggle("is-outdated", !this.recording);
     /** @type {Record<string, () => void>} */
     const actions = { "Try again": () => this.load(game) };
     if (game.moves.length) actions["Remove the last move"] = () => this.change(shorter, "Removed the last move.", { showsLastMove: true });

@@ -69,6 +69,7 @@ export class Screen {
   /** @type {(recording: Recording, isLive: boolean, time: number, horizon: number) => void} */
   show(recording, isLive, time, horizon) {
     this.isLive = isLive;
+    this.element.classList.remove("is-outdated");
     Object.assign(this.playhead, { reel: new Reel(recording), horizon: Math.min(horizon, recording.end) });
     this.playhead.set(time);
   }
