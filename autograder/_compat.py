@@ -281,6 +281,7 @@ MODULES: dict[str, str] = {
     "points": "cluster.runner.decorators",
     "processors": "cluster.runner.cpu_affinity",
     "report.account": "report.events.timeline",
+    "play.screen": "play._released",
     "report.board": "report.events.state_table",
     "report.cycle": "report.render.cycle",
     "report.drawing": "report.render.diagram_data",
@@ -971,6 +972,10 @@ NAMES: dict[str, str] = {
         OLD_EXCEL=_XLS_SIGNATURE SAMPLE=_SAMPLE_LENGTH _SEPARATORS bytes_of=_read_table_bytes
         cells_of=parse_cells decoded=_decode_table _regularity table_in=_parse_table""",
     "platforms.whose": "letters=unaccented_name",
+    "play.replay": """
+        MAX_MOVES=autograder.play.run:MAX_MOVES MAX_SECONDS=autograder.play.run:MAX_SECONDS
+        MAX_TEXT=autograder.play.moves:MAX_TEXT Request=autograder.play._released:Request
+        Screen=autograder.play._released:Screen replay=autograder.play._released:replay""",
     "plugin": """
         JUDGE=SESSION_KEY Judge=autograder.grading.suite_session:SuiteSession OWN_HOST=_DEFAULT_HOST
         arguments=autograder.grading.cluster_runs:_parameter_names

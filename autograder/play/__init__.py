@@ -1,4 +1,4 @@
-"""Games: a student crashes nodes, sends requests and moves time, and watches their own code react.
+"""Games: a student crashes nodes, sends questions and moves time, and watches their own code react.
 
 A game is a seed and a list of moves. Python replays the moves on the inline host and returns a
 recording, so no simulation has to be kept alive, and after an edit the same list runs on the new code.
@@ -8,8 +8,8 @@ game.py         `Game`, whose methods are the moves; a lab subclasses it in its 
 picture.py      the actors, rows and labels in which a game describes its state
 goals.py        the things to try, and the `Director` through which a script shows one
 in_flight.py    the messages that a player can drop, hold and release
-replay.py       the entry point: a request in, a recording or a file out
-moves.py        the validation of a request's moves and options
+replay.py       the entry point: a question in, a recording or a file out
+moves.py        the validation of a question's moves and options
 run.py          one run of the moves, which takes the pictures
 recording.py    the format of a recording
 traffic.py      a recording's messages, and the rule for which of them are routine

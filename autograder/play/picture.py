@@ -114,13 +114,13 @@ class Label(msgspec.Struct, frozen=True, omit_defaults=True):
 
     Attributes:
         text: A word or two, which travel across the stage.
-        detail: The whole description, for the list of messages.
+        description: The whole text, for the list of messages.
         kind: The meaning of its color.
         is_routine: Whether it never decides an outcome, like a heartbeat. See also `traffic`.
     """
 
     text: str
-    detail: str
+    description: str
     kind: Literal["request", "ballot", "ok", "refusal"] = "request"
     is_routine: bool = False
 

@@ -117,8 +117,8 @@ class Recording(msgspec.Struct, tag="recording", tag_field="is", kw_only=True):
         title: The lab's title.
         seed: The game's seed.
         options: The value of every option.
-        moves: The request's valid moves, which replace those of the front end.
-        notice: A problem with the request, or "".
+        moves: The question's valid moves, which replace those of the front end.
+        notice: A problem with the question, or "".
         offered: The lab's options.
         legend: An explanation of the picture.
         pace: The automatic speed.

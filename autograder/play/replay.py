@@ -1,4 +1,4 @@
-"""The entry point for front ends: a request in, and a recording, a node's state or a file out."""
+"""The entry point for front ends: a question in, and a recording, a node's state or a file out."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _SEEDS_TO_SHOW = 6  # that Show me tries
 _EPILOGUE = 0.3  # seconds that are recorded after a script's last move
 
 
-class Request(msgspec.Struct):
+class Question(msgspec.Struct):
     """A game, and what a front end wants of it.
 
     Attributes:
@@ -67,17 +67,17 @@ def game_of(lab: str) -> type[Game]:
     return game
 
 
-def answer(request: Request, root: Path) -> Recording | Inspection | File:
-    """Answer a request by running its game on a solution directory, in this process."""
-    match request.wants:
+def answer(question: Question, root: Path) -> Recording | Inspection | File:
+    """Answer a question by running its game on a solution directory, in this process."""
+    match question.wants:
         case "recording":
-            return record(request, root)
+            return record(question, root)
         case "demonstration":
-            return demonstrate(request, root)
+            return demonstrate(question, root)
         case "fields":
-            return inspect(request, root)
+            return inspect(question, root)
         case "test":
-            game = _new_run(request).recording
+            game = _new_run(question).recording
             options = {
                 option.name: game.options[option.name]
                 for option in game.offered
@@ -85,16 +85,16 @@ def answer(request: Request, root: Path) -> Recording | Inspection | File:
             }
             return File("test_my_game.py", source_of_test(game.lab, game.seed, game.moves, options))
         case "page":
-            return File(f"{request.lab}-game.html", shared_page(record(request, root)))
+            return File(f"{question.lab}-game.html", shared_page(record(question, root)))
 
 
-def record(request: Request, root: Path) -> Recording:
+def record(question: Question, root: Path) -> Recording:
     """Replay a game."""
-    run = _new_run(request)
+    run = _new_run(question)
     with _runner(root) as runner:
-        outcome = runner.run_once(run.play, request.seed)
+        outcome = runner.run_once(run.play, question.seed)
         if _has_code_to_quote(outcome):
-            outcome = with_states(runner, _new_run(request).play, outcome)
+            outcome = with_states(runner, _new_run(question).play, outcome)
     recording = run.recording
     limit = f"{MAX_EVENTS:,} events" if outcome.events > MAX_EVENTS else run.limit
     if outcome.verdict is not Verdict.PASS and outcome.events <= MAX_EVENTS:
@@ -105,17 +105,17 @@ def record(request: Request, root: Path) -> Recording:
     return recording
 
 
-def demonstrate(request: Request, root: Path) -> Recording:
+def demonstrate(question: Question, root: Path) -> Recording:
     """Record moves that reach the goal `subject` on this code, or that make the code fail on the way.
 
-    If there are none, record the request's own game, with a notice.
+    If there are none, record the question's own game, with a notice.
     """
-    goal = next((each for each in game_of(request.lab).GOALS if each.id == request.subject), None)
+    goal = next((each for each in game_of(question.lab).GOALS if each.id == question.subject), None)
     missed = ""
-    for seed in range(request.seed, request.seed + _SEEDS_TO_SHOW):
+    for seed in range(question.seed, question.seed + _SEEDS_TO_SHOW):
         if goal is None or goal.script is None:
             break
-        attempt = Request(request.lab, seed=seed, options={**goal.options})
+        attempt = Question(question.lab, seed=seed, options={**goal.options})
         run = _new_run(attempt)
         with _runner(root) as runner:
             outcome = runner.run_once(partial(run.follow, goal.script), seed)
@@ -127,20 +127,20 @@ def demonstrate(request: Request, root: Path) -> Recording:
     notice = (
         f"Show me found no moves that reach this goal on your code.{reason} That need not be a bug."
     )
-    return replace(record(request, root), notice=notice)
+    return replace(record(question, root), notice=notice)
 
 
-def inspect(request: Request, root: Path) -> Inspection:
+def inspect(question: Question, root: Path) -> Inspection:
     """Replay a game, and record the state of the node `subject`."""
-    log, run = StateLog(only=request.subject), _new_run(request)
+    log, run = StateLog(only=question.subject), _new_run(question)
 
     async def play(cluster: Cluster) -> None:
         cluster.states = log
         await run.play(cluster)
 
     with _runner(root) as runner:
-        runner.run_once(play, request.seed)
-    return inspect_node(log.states, request.subject)
+        runner.run_once(play, question.seed)
+    return inspect_node(log.states, question.subject)
 
 
 @contextmanager
@@ -155,17 +155,17 @@ def _has_code_to_quote(outcome: Outcome) -> bool:
     return outcome.failure is not None and not (outcome.failure.stub or is_costly)
 
 
-def _new_run(request: Request) -> Run:
-    game = game_of(request.lab)
-    moves, notice = valid_moves(game, request.moves)
+def _new_run(question: Question) -> Run:
+    game = game_of(question.lab)
+    moves, notice = valid_moves(game, question.moves)
     goals = [
         Progress(e.id, e.title, e.text, e.hint, {**e.options}, e.script is not None, None)
         for e in game.GOALS
     ]
     recording = Recording(
-        lab=request.lab, title=LABS[request.lab].title, seed=request.seed,
-        options=valid_options(game, request.options), moves=moves, notice=notice,
+        lab=question.lab, title=LABS[question.lab].title, seed=question.seed,
+        options=valid_options(game, question.options), moves=moves, notice=notice,
         offered=[*game.OPTIONS], legend=game.LEGEND, pace=game.PACE, height=game.HEIGHT,
         latency=round(LATENCY * 1e6), goals=goals,
     )  # fmt: skip
-    return Run(game, recording, request.until)
+    return Run(game, recording, question.until)

@@ -21,7 +21,7 @@ from autograder.report.logs.rows import printed_rows
 from autograder.sanitize import line
 
 MAX_PRINTS = 5_000  # lines; the last ones are kept
-_MAX_TEXT, _MAX_DETAIL = 18, 200  # characters
+_MAX_TEXT, _MAX_DESCRIPTION = 18, 200  # characters
 
 
 def flights_of(game: Game) -> tuple[list[Flight], list[Label]]:
@@ -40,7 +40,10 @@ def flights_of(game: Game) -> tuple[list[Flight], list[Label]]:
         number = numbers.setdefault(label, len(numbers))
         route = message.src, message.dest, message.type
         flights.append(Flight(*route, number, each.sent, ended, bool(each.lost), is_routine, holds))
-    clean = [Label(line(e.text, _MAX_TEXT), line(e.detail, _MAX_DETAIL), e.kind) for e in numbers]
+    clean = [
+        Label(line(e.text, _MAX_TEXT), line(e.description, _MAX_DESCRIPTION), e.kind)
+        for e in numbers
+    ]
     return flights, clean
 
 
@@ -79,7 +82,7 @@ def _repeated(sent: Sequence[Transmission], labels: Sequence[Label]) -> set[int]
     repeated: set[int] = set()
     for exchange in exchanges:
         request = sent[exchange[0]].message
-        summary = request.operation, [(labels[n].detail, bool(sent[n].lost)) for n in exchange]
+        summary = request.operation, [(labels[n].description, bool(sent[n].lost)) for n in exchange]
         if previous.get((request.src, request.dest)) == summary:
             repeated.update(sent[n].message.number for n in exchange)
         previous[request.src, request.dest] = summary
@@ -91,7 +94,7 @@ def prints_of(game: Game) -> list[Print]:
     transcript = game.cluster.transcript
     assert transcript is not None
     rows = printed_rows(replace(transcript, entries=transcript.entries[-MAX_PRINTS:]))
-    prints = [Print(row.now, row.node, line(row.text, _MAX_DETAIL)) for row in rows]
+    prints = [Print(row.now, row.node, line(row.text, _MAX_DESCRIPTION)) for row in rows]
     if (omitted := len(transcript.entries) - MAX_PRINTS) > 0:
         prints.insert(0, Print(0, "", f"({omitted:,} earlier lines are not kept)"))
     return prints

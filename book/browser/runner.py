@@ -83,13 +83,13 @@ def run_exploration(
 
 
 def run_game(request: str, files: Mapping[str, str], send: Send) -> bool | None:
-    """Send the "answer" to a `replay.Request` as JSON. Return None if the game has stopped."""
+    """Send the "answer" to a `replay.Question` as JSON. Return None if the game has stopped."""
     from autograder.play.recording import Recording
-    from autograder.play.replay import Request, answer
+    from autograder.play.replay import Question, answer
 
     _write_solutions(files)
     testing.forbid_debugger()
-    result = answer(msgspec.json.decode(request, type=Request), SOLUTIONS)
+    result = answer(msgspec.json.decode(request, type=Question), SOLUTIONS)
     send("answer", msgspec.json.encode(result).decode())
     return None if isinstance(result, Recording) and result.stop else True
 

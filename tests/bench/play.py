@@ -7,7 +7,7 @@ import time
 
 import msgspec
 
-from autograder.play.replay import Request, record
+from autograder.play.replay import Question, record
 from autograder.testing import REPOSITORY, Verdict, raft, run_test
 from tests.bench.results import Row, at_most, interleave, ratio
 
@@ -44,7 +44,7 @@ def _bare():
 
 def _recorded():
     began = time.process_time()
-    recording = record(Request("raft", MOVES, until=SECONDS + AHEAD), SOLUTIONS)
+    recording = record(Question("raft", MOVES, until=SECONDS + AHEAD), SOLUTIONS)
     assert msgspec.json.encode(recording).count(b"done") >= 12, "six commands on two servers"
     return time.process_time() - began
 
@@ -52,4 +52,6 @@ def _recorded():
 def measure(quick: bool) -> list[Row]:
     _bare(), _recorded()  # imports and compiles everything
     drawn, bare = interleave(1 if quick else 9, _recorded, _bare)
-    return [Row("move 30 of Raft with its recording, CPU time", ratio(drawn, bare), "x", at_most(2))]
+    return [
+        Row("move 30 of Raft with its recording, CPU time", ratio(drawn, bare), "x", at_most(2))
+    ]

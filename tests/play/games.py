@@ -1,6 +1,6 @@
 """Helpers that replay games and read their recordings."""
 
-from autograder.play.replay import Request, answer, record
+from autograder.play.replay import Question, answer, record
 from tests.mutants import mutants
 from tests.mutants.mutants import SOLUTIONS
 
@@ -9,7 +9,7 @@ WAIT, NEXT = ("wait", 1), ("next_message",)
 
 def play(lab, moves, root=SOLUTIONS, seed=1, **options):
     """Return the recording of some moves, all of which must be valid."""
-    recording = record(Request(lab, [*moves], seed, options), root)
+    recording = record(Question(lab, [*moves], seed, options), root)
     assert recording.notice == ""
     return recording
 
@@ -42,12 +42,14 @@ def reached(recording):
 def listed_messages(recording):
     """Return the messages that are not routine, as in `p1 → n1 get x`."""
     shown = (each for each in recording.flights if not each.is_routine)
-    return [f"{each.src} → {each.dest} {recording.labels[each.label].detail}" for each in shown]
+    return [
+        f"{each.src} → {each.dest} {recording.labels[each.label].description}" for each in shown
+    ]
 
 
 def saved_test(recording):
     """Return the test function that Save as a test writes for a recording's game."""
-    request = Request(
+    request = Question(
         recording.lab, recording.moves, recording.seed, recording.options, wants="test"
     )
     exec(answer(request, SOLUTIONS).text, module := {"__name__": "test_my_game"})

@@ -8,7 +8,7 @@ from unittest.mock import patch
 from autograder.cluster.member import State
 from autograder.play import replay
 from autograder.play.picture import Actor
-from autograder.play.replay import Request
+from autograder.play.replay import Question
 from autograder.suites.raft.play import Game
 
 MOVES = {
@@ -36,7 +36,7 @@ class Comparison:
 
 def run_script(script, root, seed=1, **options):
     """Follow a script, as Show me does. Return the recording and the run's outcome."""
-    run = replay._new_run(Request("raft", seed=seed, options=options))
+    run = replay._new_run(Question("raft", seed=seed, options=options))
     with replay._runner(root) as runner:
         outcome = runner.run_once(partial(run.follow, script), seed)
     assert not run.missed

@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from autograder.play import stage
-from autograder.play.replay import Request, answer
+from autograder.play.replay import Question, answer
 from tests.mutants.mutants import SOLUTIONS
 
 HOST = """
@@ -43,7 +43,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
-        result = answer(msgspec.json.decode(body, type=Request), self.server.root)
+        result = answer(msgspec.json.decode(body, type=Question), self.server.root)
         self.reply("application/json", msgspec.json.encode(result))
 
     def reply(self, kind, body):

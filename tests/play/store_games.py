@@ -7,7 +7,7 @@ from random import Random
 
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.play.picture import Row
-from autograder.play.replay import Request, answer, game_of
+from autograder.play.replay import Question, answer, game_of
 from autograder.testing import GIVEN, Verdict, run_test
 
 KEYS = "z", "z", "x", "e"
@@ -73,5 +73,5 @@ def part_of(member, *class_names):
 
 
 def verdicts_of_saved_test(lab, moves, *roots):
-    exec(answer(Request(lab, moves, wants="test"), roots[0]).text, module := {"__name__": "saved"})
+    exec(answer(Question(lab, moves, wants="test"), roots[0]).text, module := {"__name__": "saved"})
     return [run_test(module["test_my_game"], root).verdict for root in roots]

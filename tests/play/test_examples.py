@@ -6,7 +6,7 @@ import pytest
 from autograder.course.distribution.export import sources
 from autograder.play.examples import example_path
 from autograder.play.recording import Recording
-from autograder.play.replay import Request, demonstrate, game_of, playable_labs, record
+from autograder.play.replay import Question, demonstrate, game_of, playable_labs, record
 from autograder.play.shared_page import without_code
 from tests.mutants.mutants import SOLUTIONS
 from tests.play.games import actors, reached
@@ -17,9 +17,9 @@ STALE = "is out of date; `make snapshots ARGS=tests/play/test_examples.py` regen
 def record_all(lab):
     """Return the lab's recordings by the ID of their goal, which is "" for its example."""
     game = game_of(lab)
-    recordings = {"": record(Request(lab, [*game.EXAMPLE]), SOLUTIONS)}
+    recordings = {"": record(Question(lab, [*game.EXAMPLE]), SOLUTIONS)}
     for goal in (each for each in game.GOALS if each.script):
-        recordings[goal.id] = demonstrate(Request(lab, subject=goal.id), SOLUTIONS)
+        recordings[goal.id] = demonstrate(Question(lab, subject=goal.id), SOLUTIONS)
         assert goal.id in reached(recordings[goal.id])
     assert {(each.stop, each.notice) for each in recordings.values()} == {(None, "")}
     return {goal: without_code(each) for goal, each in recordings.items()}

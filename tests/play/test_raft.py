@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from autograder.play.replay import Request, answer, game_of
+from autograder.play.replay import Question, answer, game_of
 from autograder.suites.raft import requirements as req
 from autograder.testing import GIVEN, Verdict, run_test
 from tests.mutants.mutants import DESIGNS, SOLUTIONS
@@ -49,7 +49,7 @@ def unconfirmed(recording, server):
 
 
 def run_saved_test(moves, root, host="inline", **options):
-    source = answer(Request("raft", moves, options=options, wants="test"), root).text
+    source = answer(Question("raft", moves, options=options, wants="test"), root).text
     exec(source, module := {"__name__": "test_my_game"})
     return run_test(module["test_my_game"], root, seed=1, host=host)
 
@@ -277,7 +277,7 @@ def test_held_request_may_overwrite_an_entry_that_is_applied_elsewhere():
 def test_pytest_runs_a_saved_test_with_the_seed_of_its_game(tmp_path):
     root = mutant_root("raft/committed_at_once", tmp_path)
     moves = [WAIT, *(("submit", server, "a") for server in SERVERS)]
-    saved = answer(Request("raft", moves, seed=77, wants="test"), root)
+    saved = answer(Question("raft", moves, seed=77, wants="test"), root)
     (root / "raft/test_my_game.py").write_text(saved.text)
     command = [sys.executable, "-m", "pytest", "labs/raft/test_my_game.py", "--seeds", "1"]
     run = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)

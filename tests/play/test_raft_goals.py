@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from autograder.play.replay import Request, demonstrate, game_of
+from autograder.play.replay import Question, demonstrate, game_of
 from autograder.suites.raft import requirements as req
 from autograder.testing import Verdict
 from tests.mutants.mutants import SOLUTIONS
@@ -19,7 +19,7 @@ TIE = [("time_out", "n1"), ("time_out", "n2")]
 
 
 def show(goal, root=SOLUTIONS):
-    return demonstrate(Request("raft", subject=goal), root)
+    return demonstrate(Question("raft", subject=goal), root)
 
 
 @pytest.mark.parametrize(

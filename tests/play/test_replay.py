@@ -11,7 +11,7 @@ import pytest
 from autograder.play import replay as engine
 from autograder.play import stage
 from autograder.play.goals import Goal
-from autograder.play.replay import Request, answer, game_of, playable_labs, record
+from autograder.play.replay import Question, answer, game_of, playable_labs, record
 from autograder.play.run import MAX_MOVES
 from autograder.play.saved_test import format_move, source_of_test
 from autograder.testing import GIVEN, Verdict, run_test
@@ -132,7 +132,7 @@ def test_too_many_events_are_a_limit_and_not_a_failure(monkeypatch):
     ],
 )
 def test_invalid_move_is_refused_alone(move, problem):
-    recording = record(Request("kv", [PUT, move]), SOLUTIONS)
+    recording = record(Question("kv", [PUT, move]), SOLUTIONS)
     assert problem in recording.notice
     assert (recording.moves, recording.stop) == ([PUT], None)
 
@@ -144,12 +144,12 @@ def test_no_stored_game_is_blamed_on_the_program():
     for _ in range(30):
         moves = [(random.choice(names), *random.choices(values, k=n % 5)) for n in range(20)]
         options = {random.choice(["servers", ""]): random.choice(values)}
-        stop = record(Request("kv", moves, 1, options), SOLUTIONS).stop
+        stop = record(Question("kv", moves, 1, options), SOLUTIONS).stop
         assert stop is None or stop.kind == "error"
 
 
 def test_unknown_option_has_its_default():
-    assert record(Request("raft", options={"servers": 4}), SOLUTIONS).options["servers"] == 3
+    assert record(Question("raft", options={"servers": 4}), SOLUTIONS).options["servers"] == 3
 
 
 def test_any_text_survives_in_a_saved_test():
@@ -214,7 +214,7 @@ def test_stub_is_named_without_a_traceback(lab):
 
 def test_node_has_its_own_fields_and_timers_over_time():
     moves = [WAIT, ("crash", "n1"), WAIT]
-    state = answer(Request("raft", moves, wants="fields", subject="n1"), SOLUTIONS)
+    state = answer(Question("raft", moves, wants="fields", subject="n1"), SOLUTIONS)
     assert [text for _, text in dict(state.fields)["_log.current_term"]] == ["0", "1", None]
     [timer] = (versions for name, versions in state.timers if "election" in name)
     assert all(0.2e6 < due - since < 1e6 for since, due in timer[:-1])
@@ -222,7 +222,7 @@ def test_node_has_its_own_fields_and_timers_over_time():
 
 
 def test_client_has_the_fields_of_its_clerk():
-    state = answer(Request("kv", [PUT], wants="fields", subject="p1"), SOLUTIONS)
+    state = answer(Question("kv", [PUT], wants="fields", subject="p1"), SOLUTIONS)
     assert "'n1'" in [versions[-1][1] for _, versions in state.fields]
     assert state.timers
 
@@ -238,7 +238,7 @@ def test_client_has_the_fields_of_its_clerk():
 def test_shared_page_reveals_nothing_of_the_program(statement, tmp_path):
     root, moves = edited_kv(tmp_path, statement), [("get", "c1", "x"), WAIT]
     assert b"private" in msgspec.json.encode(play("kv", moves, root))
-    page = answer(Request("kv", moves, wants="page"), root).text
+    page = answer(Question("kv", moves, wants="page"), root).text
     assert "private" not in page
     assert "server.py" not in page
 
@@ -257,7 +257,7 @@ async def wait_in_vain(game, director):
 def demonstration(script, monkeypatch, root=SOLUTIONS):
     first, *others = game_of("kv").GOALS
     monkeypatch.setattr(game_of("kv"), "GOALS", (Goal(*first[:3], script=script), *others))
-    return answer(Request("kv", [WAIT], wants="demonstration", subject=first.id), root)
+    return answer(Question("kv", [WAIT], wants="demonstration", subject=first.id), root)
 
 
 def test_demonstration_is_an_ordinary_list_of_moves(monkeypatch):

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import REPOSITORY
-from autograder.play.replay import Request, answer, playable_labs
+from autograder.play.replay import Question, answer, playable_labs
 from tests.mutants.mutants import SOLUTIONS
 from tests.play.games import WAIT, mutant_root
 from tests.report.conftest import Reader, launched
@@ -285,7 +285,7 @@ def test_game_fits_beside_the_editor_and_on_a_phone(stage, address, lab):
 
 def test_shared_file_plays_offline_and_keeps_text_as_text(browser, tmp_path):
     moves = [WAIT, ("submit", "n3", "</script><script>hacked(1)</script>"), WAIT]
-    page = answer(Request("raft", moves, wants="page"), SOLUTIONS).text
+    page = answer(Question("raft", moves, wants="page"), SOLUTIONS).text
     with Reader(browser, tmp_path).opens(page) as watched:
         shared = Stage(watched.page)
         watched.page.get_by_text("wins term 1").wait_for(timeout=60_000)

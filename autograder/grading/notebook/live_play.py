@@ -26,7 +26,7 @@ from autograder.grading.notebook.play_code import Code, read_code
 from autograder.grading.notebook.play_process import ReplayFailed, ReplayProcess
 from autograder.grading.notebook.play_recording import recording_output
 from autograder.grading.notebook.play_session import Session, read_example
-from autograder.play.replay import Request, game_of, playable_labs
+from autograder.play.replay import Question, game_of, playable_labs
 from autograder.sanitize import escaped
 
 _MAX_SEED = 2**53 - 1  # JavaScript would round a larger one
@@ -126,11 +126,11 @@ def _show_example(lab: str, seed: int | None, challenge: str, root: Path, advice
 
 
 def _record(lab: str, seed: int | None, challenge: str, code: Code) -> Any:
-    request = Request(lab, [*game_of(lab).EXAMPLE], 1 if seed is None else seed)
+    question = Question(lab, [*game_of(lab).EXAMPLE], 1 if seed is None else seed)
     if any(goal.id == challenge and goal.script for goal in game_of(lab).GOALS):
-        request.wants, request.subject = "demonstration", challenge
+        question.wants, question.subject = "demonstration", challenge
     with ReplayProcess() as process, code.files() as root:
-        return json.loads(process.answer(request, root))
+        return json.loads(process.answer(question, root))
 
 
 def _show_recording(recording: object, label: str, text: str) -> None:

@@ -11,7 +11,7 @@ from queue import SimpleQueue
 import msgspec
 
 from autograder.grading.notebook.check_run import ChildProcess, RunnerCrashed
-from autograder.play.replay import Request, answer
+from autograder.play.replay import Question, answer
 from labs.node.hosts.error_reports import Roots, describe_stuck
 
 TIME_LIMIT = 30.0  # real seconds per replay
@@ -27,10 +27,10 @@ class ReplayProcess(ChildProcess):
     def __init__(self) -> None:
         super().__init__(__name__)
 
-    def answer(self, request: Request, root: Path) -> str:
-        """Return the answer to a request as JSON, or raise `ReplayFailed`."""
+    def answer(self, question: Question, root: Path) -> str:
+        """Return the answer to a question as JSON, or raise `ReplayFailed`."""
         try:
-            self.send(msgspec.json.encode([request, str(root), TIME_LIMIT]))
+            self.send(msgspec.json.encode([question, str(root), TIME_LIMIT]))
             return next(self.lines()).decode()
         except RunnerCrashed as crash:
             raise ReplayFailed(_explain(str(crash), root)) from None
@@ -46,22 +46,24 @@ def _explain(errors: str, root: Path) -> str:
 
 
 def main() -> None:
-    """Answer requests, on descriptors that the student's code neither reads nor prints to."""
+    """Answer questions, on descriptors that the student's code neither reads nor prints to."""
     source, out = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
-    requests = SimpleQueue[bytes]()
+    questions = SimpleQueue[bytes]()
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)
 
     def read_until_the_kernel_exits() -> None:
         for line in source:
-            requests.put(line)
+            questions.put(line)
         os._exit(0)
 
     threading.Thread(target=read_until_the_kernel_exits, daemon=True).start()
     while True:
-        request, root, limit = msgspec.json.decode(requests.get(), type=tuple[Request, str, float])
+        question, root, limit = msgspec.json.decode(
+            questions.get(), type=tuple[Question, str, float]
+        )
         faulthandler.dump_traceback_later(limit, exit=True)
-        result = answer(request, Path(root))
+        result = answer(question, Path(root))
         faulthandler.cancel_dump_traceback_later()
         out.write(msgspec.json.encode(result) + b"\n")
         out.flush()

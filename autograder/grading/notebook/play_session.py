@@ -18,7 +18,7 @@ import msgspec
 from autograder.grading.notebook.play_code import Code, CodeWatcher
 from autograder.grading.notebook.play_process import ReplayFailed, ReplayProcess
 from autograder.play.examples import example_path
-from autograder.play.replay import Request, game_of
+from autograder.play.replay import Question, game_of
 from autograder.shell import quote_path
 
 _FIRST_WAIT = 0.25  # seconds; most replays are then answered in one round trip
@@ -33,7 +33,7 @@ class Ask(msgspec.Struct, tag="ask"):
     """A question for the replay process. Its repetitions have the same ticket."""
 
     ticket: str
-    question: Request
+    question: Question
 
 
 class Stop(msgspec.Struct, tag="stop"):

@@ -30,7 +30,7 @@ export class Inspector {
   drawMessage(flight, reel, time, canMove) {
     const hasEnded = flight.sent <= time && !isUnderway(flight, time);
     const fate = hasEnded ? ` (${flight.isLost ? "lost" : "arrived"} at ${formatTime(flight.ended ?? 0)})` : "";
-    this.drawHeading(reel.routeOf(flight), flight.label.detail + fate, canMove);
+    this.drawHeading(reel.routeOf(flight), flight.label.description + fate, canMove);
     this.holdVerb = isHeld(flight, time) ? "release" : "hold";
     setText(this.hold, isHeld(flight, time) ? "Release" : "Hold");
     for (const button of [this.drop, this.hold]) setEnabled(button, isUnderway(flight, time));

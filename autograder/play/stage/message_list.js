@@ -14,7 +14,7 @@ function linesUntil(reel, time) {
   for (const flight of reel.flights.slice(0, countUntil(reel.flights, time, (each) => each.sent))) {
     const last = lines.at(-1), underway = isHeld(flight, time) ? "held" : "in flight";
     const fate = isUnderway(flight, time) ? underway : flight.isLost ? "lost" : "";
-    if (!flight.isRoutine) lines.push({ time: flight.sent, route: reel.routeOf(flight), text: flight.label.detail, fate });
+    if (!flight.isRoutine) lines.push({ time: flight.sent, route: reel.routeOf(flight), text: flight.label.description, fate });
     else if (last?.routine) last.text = `${++last.routine} heartbeats, polls or repeats`;
     else lines.push({ time: flight.sent, route: "", text: "1 heartbeat, poll or repeat", fate: "", routine: 1 });
   }

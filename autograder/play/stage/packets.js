@@ -73,7 +73,7 @@ export class Packets {
 
   /** @type {(flight: Flight, reel: Reel) => {button: HTMLElement, trail: SVGElement}} */
   create(flight, reel) {
-    const button = makeButton("", () => this.select(flight)), description = `${reel.routeOf(flight)}: ${flight.label.detail}`;
+    const button = makeButton("", () => this.select(flight)), description = `${reel.routeOf(flight)}: ${flight.label.description}`;
     button.append(make("span", "", flight.label.text));
     // A moving target is hard to click, so pressing it is enough.
     button.onpointerdown = () => this.select(flight);

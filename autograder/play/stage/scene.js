@@ -54,7 +54,7 @@ export class Scene {
     const sentences = reel.sentencesAt(time), last = sentences.at(-1);
     if (flight) {
       const more = others.length ? ` (and ${others.length} more)` : "";
-      this.say(`${reel.routeOf(flight)}: ${flight.label.detail}${more}`, flight.sent, "");
+      this.say(`${reel.routeOf(flight)}: ${flight.label.description}${more}`, flight.sent, "");
     } else if (last) {
       const words = sentences.map(([, text]) => (/[.?]$/.test(text) ? text : `${text}.`)).join(" ");
       this.say(words, last[0], sentences.some(([, , look]) => look === "goal") ? "goal" : last[2]);

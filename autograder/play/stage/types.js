@@ -11,7 +11,7 @@
  *   look?: string, note?: string, address?: string, links?: string[], cut?: string[]}} Actor
  */
 /** @typedef {{table: string, label: string, chips?: Chip[], look?: string}} Row */
-/** @typedef {{text: string, detail: string, kind?: string}} Label */
+/** @typedef {{text: string, description: string, kind?: string}} Label */
 /** @typedef {{begin: number, end: number, text: string}} Mark */
 /** @typedef {{id: string, title: string, text: string, hint: string, options: Options, can_show: boolean, reached: number | null}} Goal */
 /** @typedef {{name: string, choices: [number | boolean, string][]}} Option */
@@ -57,7 +57,7 @@
  */
 /**
  * @typedef {{lab: string, seed: number, options: Options, moves: Move[], until: number,
- *   wants: "recording" | "demonstration" | "fields" | "test" | "page", subject: string}} Question A `Request` of replay.py.
+ *   wants: "recording" | "demonstration" | "fields" | "test" | "page", subject: string}} Question A `Question` of replay.py.
  */
 /**
  * @typedef {object} Host The front end around a playable stage.
