@@ -163,6 +163,7 @@ def test_reload_keeps_the_tab_the_moves_and_the_moment(player):
     player.page.locator("#step h2").wait_for()
 
 
+@pytest.mark.nightly
 def test_full_storage_keeps_the_game_in_its_tab_and_evicts_no_version(player):
     player.start("kv")
     player.page.evaluate(FILL_STORAGE)
@@ -172,6 +173,7 @@ def test_full_storage_keeps_the_game_in_its_tab_and_evicts_no_version(player):
     assert player.page.evaluate("localStorage['course-records/versions/old']") == "x" * 500
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("stored", ["{", '{"moves": 3}'])
 def test_damaged_game_is_replaced_by_a_new_one(player, stored):
     player.clear()

@@ -88,7 +88,8 @@ def test_pages_omit_scripts_that_need_the_network(site: Site) -> None:
         loaded = " ".join(attribute(tag, "src") for tag in page.find_all("script"))
         inline = " ".join(tag.string or "" for tag in page.find_all("script"))
         assert not re.search("thebe|require|html-manager|mathjax|plausible", loaded, re.I), name
-        assert not re.search("thebe|mathjax|plausible", inline, re.I), name
+        # The stage's class `mathjax_ignore` keeps a notebook's MathJax away from the player's text.
+        assert not re.search("thebe|mathjax(?!_ignore)|plausible", inline, re.I), name
 
 
 def test_every_internal_link_resolves(site: Site) -> None:
