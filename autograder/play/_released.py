@@ -1,4 +1,4 @@
-"""The released entry point, which returned screens. It gives a recording's last moment as a tree of text."""
+"""The released entry point, which returned screens. They now hold a recording's last moment as text."""
 
 from __future__ import annotations
 

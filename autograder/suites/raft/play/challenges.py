@@ -7,16 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from autograder.play.goals import CannotShow, Director, Goal
+from autograder.play.in_flight import InFlight
 from autograder.suites.raft.play.logs import Place
+from autograder.suites.raft.play.observer import Observer
 from autograder.suites.raft.timing import APPLY_LIMIT, ELECTION_LIMIT, MAX_HEARTBEAT_GAP
 from autograder.suites.raft.wire import AppendEntries, Vote
-from autograder.testing import Message
-
-if TYPE_CHECKING:
-    from autograder.suites.raft.play.game import Game
+from autograder.testing import Cluster, Message
 
 SNAPSHOT_EVERY = 3  # commands
 _SETTLING = 0.06  # seconds for a new leader's first exchange
@@ -26,10 +25,22 @@ _ROUND_TRIP = 0.02  # seconds
 _BEAT = 0.006  # seconds between two stages, so that the narration shows them one after the other
 
 
+class _Game(Protocol):
+    """The parts of the game that a script reads."""
+
+    cluster: Cluster
+    in_flight: InFlight
+    observer: Observer
+    reached: dict[str, int]
+
+    @property
+    def isolated(self) -> frozenset[str]: ...
+
+
 class _Script:
     """The steps that the scripts share."""
 
-    def __init__(self, game: Game, director: Director) -> None:
+    def __init__(self, game: _Game, director: Director) -> None:
         self.game, self.observer, self.director = game, game.observer, director
         self.move, self.until = director.move, director.until
 
@@ -115,7 +126,7 @@ class _Script:
         await self.move("drop_message", *route, same.index(message))
 
 
-async def _show_stale_leader(game: Game, director: Director) -> None:
+async def _show_stale_leader(game: _Game, director: Director) -> None:
     script = _Script(game, director)
     old, *_ = await script.first_roles()
     await script.move("isolate", old)
@@ -130,7 +141,7 @@ async def _show_stale_leader(game: Game, director: Director) -> None:
     await script.until_reached("stale-leader", f"the new leader overwrites {old}'s entry")
 
 
-async def _show_split_vote(game: Game, director: Director) -> None:
+async def _show_split_vote(game: _Game, director: Director) -> None:
     script = _Script(game, director)
     leader, *followers = await script.first_roles()
     await script.move("crash", leader)
@@ -140,7 +151,7 @@ async def _show_split_vote(game: Game, director: Director) -> None:
     await script.until_reached("split-vote", "two candidates tie, and one wins a later term")
 
 
-async def _show_snapshot(game: Game, director: Director) -> None:
+async def _show_snapshot(game: _Game, director: Director) -> None:
     script = _Script(game, director)
     leader, follower, _ = await script.first_roles()
     await script.move("crash", follower)
@@ -152,7 +163,7 @@ async def _show_snapshot(game: Game, director: Director) -> None:
     await script.until_reached("snapshot", f"{follower} installs the leader's snapshot")
 
 
-async def _show_figure_8(game: Game, director: Director) -> None:
+async def _show_figure_8(game: _Game, director: Director) -> None:
     """Follow the paper's stages, with its names S1 to S5. Isolation takes the place of its crashes.
 
     A leader that begins its term with a no-op sends the old entry together with that no-op. In stage
