@@ -40,29 +40,31 @@ export class Goals {
   }
 
   /**
-   * Draw the goals. A recording of our solution offers only those that can be shown.
+   * Draw the goals. Beside a recording of our solution, they are the challenges, and choosing one shows it.
    * @type {(recording: Recording, time: number, isLive: boolean) => void}
    */
   draw(recording, time, isLive) {
     const goals = recording.goals.filter((goal) => isLive || goal.can_show);
     /** @type {(goal: Goal) => boolean} */
     const isReached = (goal) => goal.reached !== null && goal.reached <= time;
-    const goal = (this.goal = goals.find((each) => each.id === this.chosen) ?? goals.find((each) => !isReached(each)) ?? goals.at(-1));
+    const suggested = isLive ? goals.find((each) => !isReached(each)) ?? goals.at(-1) : undefined;
+    const goal = (this.goal = goals.find((each) => each.id === this.chosen) ?? suggested);
     setChildren(this.list, goals.map((each) => {
-      const title = this.titles.get(each.id) ?? makeButton("", () => this.choose(each.id));
+      const title = this.titles.get(each.id) ?? makeButton("", () => {});
+      title.onclick = () => (isLive ? this.choose(each.id) : this.actions.show(each.id));
       this.titles.set(each.id, title);
       setText(title, isReached(each) ? `✓ ${each.title}` : each.title);
       return setAttributes(title, { class: `play-button play-goal${isReached(each) ? " is-reached" : ""}`, "aria-pressed": each === goal });
     }));
-    this.element.hidden = !goal;
-    if (!goal) return;
-    const missing = recording.offered.filter(({ name }) => name in goal.options && goal.options[name] !== recording.options[name]);
-    const labels = missing.map(({ name, choices }) => choices.find(([value]) => value === goal.options[name])?.[1].toLowerCase());
-    setText(this.text, `${isReached(goal) ? "Done" : isLive ? "Try" : "Challenge"}: ${goal.text}`);
-    setText(this.hint, goal.hint);
+    this.element.hidden = !goals.length;
+    const missing = recording.offered.filter(({ name }) => goal && name in goal.options && goal.options[name] !== recording.options[name]);
+    const labels = missing.map(({ name, choices }) => choices.find(([value]) => value === goal?.options[name])?.[1].toLowerCase());
+    const task = goal ? `${isReached(goal) ? "Done" : isLive ? "Try" : "Challenge"}: ${goal.text}` : "Choose a challenge to watch it.";
+    setText(this.text, task);
+    setText(this.hint, goal?.hint ?? "");
     setText(this.setUp, `Use ${labels.join(" and ")}`);
     this.setUp.hidden = !isLive || !missing.length;
-    this.hintButton.hidden = !isLive || !goal.hint;
-    this.show.hidden = !goal.can_show;
+    this.hintButton.hidden = !isLive || !goal?.hint;
+    this.show.hidden = !isLive || !goal?.can_show;
   }
 }

@@ -37,7 +37,7 @@ export class Player {
     this.notice = new Notice(); // about the last change
     this.remark = new Notice(); // about the current moment
     this.label = make("div", "play-label");
-    this.toolbar = new Toolbar({ restart: (changes) => this.restart(changes), save: () => this.deliver("test"), share: () => this.share() });
+    this.toolbar = new Toolbar({ restart: (changes) => this.restart(changes), save: () => this.deliver("test"), share: () => this.deliver("page") });
     this.goals = new Goals({ show: (id) => this.demonstrate(id), setUp: (options) => this.restart({ options }), redraw: () => this.screen.draw() });
     /** @type {Screen} */
     this.screen = new Screen({
@@ -81,8 +81,14 @@ export class Player {
     await this.questions.idle;
   }
 
-  async share() {
-    await this.deliver("page");
+  /**
+   * Go back to the beginning. A game without moves becomes the demonstration of `goal`, or else `example`.
+   * @type {(example: Game, goal: string) => Promise<void>}
+   */
+  startOver(example, goal) {
+    if (countMoves(this.game.moves)) return this.load({ ...this.game, time: 0 });
+    if (goal) this.goals.choose(goal);
+    return this.load(example, { goal });
   }
 
   // ---- changes ----

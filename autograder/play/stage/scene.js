@@ -9,6 +9,14 @@ import { Tables } from "./tables.js";
 
 /** @typedef {{actor: string, message: number}} Selection */
 
+/** @type {Record<string, string>} By the kind of stop. */
+const WAYS_OUT = {
+  failure: "After you edit your code, the same moves run again.",
+  stub: "Write it, or rewind.",
+  limit: "Rewind, or press Reset.",
+  error: "Rewind, or press Reset.",
+};
+
 export class Scene {
   /** @param {{selectActor: (id: string) => void, selectMessage: (flight: Flight) => void, move: (move: Move) => void, redraw: () => void}} actions */
   constructor({ selectActor, selectMessage, move, redraw }) {
@@ -41,7 +49,7 @@ export class Scene {
     this.packets.draw(reel, time, rate, actors, selection.message);
     this.tables.draw(reel.rowsAt(time));
     setText(this.legend, legend);
-    if (stop && time >= end) this.say(stop.headline, undefined, "stopped");
+    if (stop && time >= end) this.say(mode === "watching" ? stop.headline : `${stop.headline} ${WAYS_OUT[stop.kind]}`, undefined, "stopped");
     else this.narrate(reel, time, rate === 0, opening);
   }
 

@@ -89,7 +89,7 @@ async function waitForPython() {
 
 /**
  * Replay the moves on the current code. While the reader `isTyping`, wait for code that parses. A game that
- * `startsOver` runs from its beginning, with the lab's example if it has no moves.
+ * `startsOver` runs from its beginning, with the lab's first challenge or its example if it has no moves.
  */
 export async function replay({ isTyping = false, startsOver = false } = {}) {
   const request = ++latest, player = loadPlayer();
@@ -100,9 +100,9 @@ export async function replay({ isTyping = false, startsOver = false } = {}) {
   if (!isUsable) return setStatus("The game shows your earlier code until the new code parses.");
   waiting.remove();
   files = code;
-  const { game } = player;
-  if (startsOver) player.game = game.moves.length ? { ...game, time: 0 } : lab.play.example;
-  await player.refresh();
+  // A challenge finds its own moves, whereas Raft's example assumes our solution's leaders.
+  const [challenge = ""] = Object.keys(lab.play.recordings).filter(Boolean);
+  await (startsOver ? player.startOver(lab.play.example, challenge) : player.refresh());
   if (startsOver && request === latest) player.run();
 }
 
