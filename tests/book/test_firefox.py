@@ -1,4 +1,4 @@
-"""The first lab in Firefox, which Playwright can drive only in a build of its own."""
+"""The first lab and a shared game in Firefox, which Playwright can drive only in a build of its own."""
 
 from __future__ import annotations
 
@@ -10,8 +10,10 @@ from importlib.util import find_spec
 
 import pytest
 
+from autograder.play.replay import Question, answer, game_of
 from tests.book.session import PYTHON_TIMEOUT
 from tests.book.workspace import ECHO, UNIQUE_IDS
+from tests.mutants.mutants import SOLUTIONS
 
 # marionette_driver imports telnetlib, and leaves a socket open each time that it polls for Firefox.
 pytestmark = pytest.mark.filterwarnings("ignore:.telnetlib. is dep", "ignore::ResourceWarning")
@@ -63,3 +65,15 @@ def test_first_lab(firefox, address):
     firefox.find_element(CSS, "#file-tabs [aria-current=true]").click()
     type_over_stub("UniqueIds.generate", UNIQUE_IDS[1])
     assert "You finished the lab." in run()
+
+
+@pytest.mark.nightly
+def test_shared_game_plays_from_a_file(firefox, tmp_path):
+    from marionette_driver.keys import Keys
+
+    page = answer(Question("raft", [*game_of("raft").EXAMPLE], wants="page"), SOLUTIONS)
+    (file := tmp_path / page.name).write_text(page.text, "utf-8")
+    firefox.navigate(file.as_uri())
+    firefox.find_element("xpath", "//*[contains(@class, 'play-said') and contains(., 'term 1')]")
+    firefox.find_element(CSS, "input[type=range]").send_keys(Keys.END)
+    assert len(firefox.find_elements(CSS, ".play-chip.is-done")) == 6, "two commands on each server"
