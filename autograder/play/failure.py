@@ -40,7 +40,13 @@ def _report(outcome: Outcome) -> str:
     )  # fmt: skip
     shown, folded = split_fields(verdict)
     del shown["test"], shown["repeat"]
-    folded = {"details": folded.get("details", ""), "state": summarize_state(outcome)}
+    # The player has made the faults, and a list that is cut to fit would stress the wrong ones.
+    faults = shown.pop("faults", "")
+    folded = {
+        "faults": faults,
+        "details": folded.get("details", ""),
+        "state": summarize_state(outcome),
+    }
     return render_fields(
         verdict, shown, {name: text for name, text in folded.items() if text}, "", _PICTURE_ROWS
     )

@@ -168,6 +168,13 @@ def test_quick_clicks_keep_their_order(stage, address):
     ]
 
 
+def test_quick_submits_get_different_default_commands(stage, address):
+    stage.open(address).press("+1 s")
+    stage.button("Submit n3").evaluate("(button) => [1, 2, 3].forEach(() => button.click())")
+    stage.settle()
+    assert [command for _, _, command in stage.moves] == ["a", "b", "c"]
+
+
 def test_message_can_be_held_released_and_dropped(stage, address):
     def select(route):
         stage.page.locator(f".play-packet[aria-label^='{route}: RequestVote']").focus()
@@ -233,6 +240,7 @@ def test_failure_appears_only_when_time_reaches_it(stage, tmp_path):
         stage.press("+1 s")
         assert "a safety rule is broken" in stage.text("said")
         assert "kv/clerk.py" in stage.text("failure")
+        assert "faults" not in stage.text("failure dt").split(), "a cut list would mislead"
         assert stage.button("Get c2").get_attribute("aria-disabled") == "true"
         stage.type("ArrowLeft", "ArrowLeft")
         assert stage.text("failure") == ""
@@ -250,6 +258,11 @@ def test_stopped_replay_keeps_the_moves_and_marks_the_picture_as_outdated(stage,
     assert stage.page.locator(".play.is-outdated").count() == 0
 
 
+def test_finished_job_says_that_no_move_is_left(stage, address):
+    stage.open(address, "mapreduce").press(*["+1 s"] * 10)
+    assert stage.text("notice") == "No move is left. Rewind, or press Reset."
+
+
 def test_show_me_reaches_its_challenge(stage, address):
     stage.open(address).press("+1 s", "Crash n1", "Figure 8", "Hint")
     assert stage.text("hint")
@@ -257,6 +270,7 @@ def test_show_me_reaches_its_challenge(stage, address):
     assert "✓" not in stage.text("goal")
     stage.type("End")
     assert "✓ Figure 8" in stage.text("goal")
+    stage.press("Split vote", "Show me")
     stage.press("Undo")
     assert stage.moves == [["crash", "n1"]]
 

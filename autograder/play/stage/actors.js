@@ -2,7 +2,7 @@
 /** @import { Actor, Button, Field, Move } from "./types.js" */
 import { looks, make, makeButton, makeChip, makeSvg, setAttributes, setChildren, setEnabled, setText } from "./html.js";
 
-/** @typedef {{select: (id: string) => void, move: (move: Move) => void}} ActorActions */
+/** @typedef {{select: (id: string) => void, move: (choose: () => Move, needsPicture: boolean) => void}} ActorActions */
 /** @typedef {"playing" | "stopped" | "watching"} Mode Whether the player can make moves, can only select actors, or neither. */
 
 // The elements of one actor. They are reused, so that the focus and typed text survive a change.
@@ -69,10 +69,14 @@ class ActorView {
     return element;
   }
 
-  /** @param {Button} button */
+  /**
+   * Make a button's move. Defaults are read from the picture after the earlier moves, or quick clicks would repeat one.
+   * @param {Button} button
+   */
   press({ move, takes_id: takesId = true, arguments: fixed = [], fields = [] }) {
-    const typed = fields.map((field) => this.inputOf(field).value || field.default);
-    this.actions.move([move, ...(takesId ? [this.id] : []), ...fixed, ...typed]);
+    const inputs = fields.map((field) => this.inputOf(field)), typed = inputs.map((input) => input.value);
+    const choose = () => [move, ...(takesId ? [this.id] : []), ...fixed, ...inputs.map((input, n) => typed[n] || input.placeholder)];
+    this.actions.move(choose, typed.includes(""));
   }
 }
 

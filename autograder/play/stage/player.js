@@ -29,6 +29,7 @@ export class Player {
     /** @type {Promise<void>} Resolves at that time. */
     this.loading = Promise.resolve();
     this.isExtending = false;
+    this.demonstrated = ""; // the moves of the last demonstration, as JSON
     /** @type {{recording?: Recording, address?: string, version?: number}} */
     this.inspected = {};
     this.stored = JSON.stringify(this.game);
@@ -123,8 +124,9 @@ export class Player {
   demonstrate(goal) {
     this.rest();
     this.goals.choose(goal);
+    const hasOwnMoves = countMoves(this.game.moves) && JSON.stringify(this.game.moves) !== this.demonstrated;
     if (!this.screen.isLive) this.showExample("");
-    else this.change(this.game, countMoves(this.game.moves) ? "Show me replaces your moves." : "", { goal });
+    else this.change(this.game, hasOwnMoves ? "Show me replaces your moves." : "", { goal });
   }
 
   rest() {
@@ -195,6 +197,7 @@ export class Player {
     this.game = { seed, options, moves, time, horizon: isDemonstration ? end : Math.max(game.horizon, time, lastMove) };
     this.show(recording);
     if (notice) this.notice.show(notice, {}, "problem");
+    if (isDemonstration) this.demonstrated = JSON.stringify(moves);
     if (isDemonstration && !prefersStillness()) this.playhead.run(end);
   }
 
@@ -271,7 +274,7 @@ export class Player {
     // A failure can end the recording early, and then the game still has the horizon that a fix returns to.
     this.game = { ...this.game, time, horizon: Math.max(this.game.horizon, horizon) };
     this.storeTimer ||= window.setTimeout(() => this.store(), this.playhead.isRunning ? STORE_MS : 0);
-    this.offerRemoval();
+    this.remarkOnMoment();
     this.inspectSelection(recording);
     this.keepAhead(recording);
   }
@@ -281,11 +284,14 @@ export class Player {
     if (this.stored !== (this.stored = JSON.stringify(this.game))) this.host.store(this.game);
   }
 
-  offerRemoval() {
-    const { remark, playhead } = this, hasStopped = playhead.time >= (this.recording?.end ?? 0);
-    const later = playhead.isRunning || hasStopped ? "" : this.laterMoves();
-    if (["slow", later || `at ${playhead.time}`].includes(remark.key)) return;
-    if (later) remark.show(`A new move here replaces ${later}.`, { "Continue from here": () => this.removeLaterMoves() }, later);
+  remarkOnMoment() {
+    const { remark, playhead } = this, { reel, time, isRunning } = playhead, hasStopped = time >= (this.recording?.end ?? 0);
+    const later = isRunning || hasStopped ? "" : this.laterMoves();
+    const canMove = hasStopped || reel?.actorsAt(time).some(({ buttons = [] }) => buttons.some(({ enabled = true }) => enabled));
+    const key = later || (canMove ? `at ${time}` : "no move");
+    if (["slow", key].includes(remark.key)) return;
+    if (later) remark.show(`A new move here replaces ${later}.`, { "Continue from here": () => this.removeLaterMoves() }, key);
+    else if (!canMove) remark.show("No move is left. Rewind, or press Reset.", {}, key);
     else if (remark.key) remark.show("");
   }
 

@@ -1,7 +1,7 @@
 // The picture of one moment: actors, messages, narration and tables.
-/** @import { Mode } from "./actors.js" */
+/** @import { ActorActions, Mode } from "./actors.js" */
 /** @import { Reel } from "./reel.js" */
-/** @import { Flight, Move } from "./types.js" */
+/** @import { Flight } from "./types.js" */
 import { Actors } from "./actors.js";
 import { formatTime, looks, make, makeSvg, setAttributes, setText } from "./html.js";
 import { Packets } from "./packets.js";
@@ -18,7 +18,7 @@ const WAYS_OUT = {
 };
 
 export class Scene {
-  /** @param {{selectActor: (id: string) => void, selectMessage: (flight: Flight) => void, move: (move: Move) => void, redraw: () => void}} actions */
+  /** @param {{selectActor: (id: string) => void, selectMessage: (flight: Flight) => void, move: ActorActions["move"], redraw: () => void}} actions */
   constructor({ selectActor, selectMessage, move, redraw }) {
     this.actors = new Actors({ select: selectActor, move });
     this.packets = new Packets(selectMessage);

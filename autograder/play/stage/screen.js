@@ -41,7 +41,10 @@ export class Screen {
         this.playhead.pause();
         this.select({ ...NOTHING, message: number });
       },
-      move: (move) => this.inTurn(() => owner?.move(move)),
+      move: (choose, needsPicture) => this.inTurn(async () => {
+        if (needsPicture) await owner?.extend(0);
+        owner?.move(choose());
+      }),
       redraw: () => this.draw(),
     });
     this.inspector = new Inspector({ close: () => this.deselect(), moveMessage: (verb) => this.moveMessage(verb) });

@@ -218,7 +218,7 @@ GOALS = (
         "split-vote",
         "Split vote",
         "Make two candidates tie, and watch a later election settle it.",
-        "With three servers, crash the leader and pause the game. Select each of the other two "
+        "With three servers, pause the game and crash the leader. Select each of the other two "
         "servers, and press Time out, so that both vote for themselves. Then run the game.",
         _show_split_vote,
     ),
