@@ -1,4 +1,4 @@
-"""Games: a student crashes nodes, sends questions and moves time, and watches their own code react.
+"""Games: a student crashes nodes, sends requests and moves time, and watches their own code react.
 
 A game is a seed and a list of moves. Python replays the moves on the inline host and returns a
 recording, so no simulation has to be kept alive, and after an edit the same list runs on the new code.
