@@ -125,7 +125,7 @@ def with_data(name: str, project: Path) -> frozenset[Path]:
 
 @functools.cache
 def lab_files(lab: str, project: Path = REPOSITORY) -> frozenset[Path]:
-    """Return the files that a lab's test run depends on: suite, programs, lab files and runner."""
+    """Return the files that a lab's tests and game depend on: suite, programs, lab files and runner."""
     suite = f"autograder.suites.{lab}"
     tests = [name for name in modules_of(project) if name.rpartition(".")[0] == suite]
     folders = [
@@ -133,6 +133,7 @@ def lab_files(lab: str, project: Path = REPOSITORY) -> frozenset[Path]:
     ]
     folders.append(project / "autograder" / "suites" / lab)
     files = {path for folder in folders for path in folder.rglob("*.py")}
+    files |= {*project.glob(f"autograder/suites/{lab}/recordings/*.json")}
     reached = reached_from([*tests, "autograder.cluster.runner.runs"], project)
     suites = {path.parent for path in reached if path.parent.parent.name == "suites"}
     # Suites refer to their programs by path instead of importing them.
