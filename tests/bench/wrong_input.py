@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -66,7 +67,7 @@ def _edited(root: Path, file: str, line: str, inserted: str) -> Path:
 
 def _loop(root: Path) -> Row:
     cost = run_module("pytest", "-p", "no:cacheprovider", root / "raft", code=1)
-    if "infinite loop" not in cost.output or 'raft/raft.py", line' not in cost.output:
+    if "infinite loop" not in cost.output or not re.search(r"raft\.py:\d+ in _commit", cost.output):
         raise RuntimeError(f"the report does not locate the loop:\n{cost.output}")
     note = f"{cost.cpu / CPU_LIMIT:.2f} times the limit of one step; {cost.real:.1f} s of real time"
     return Row("pytest on a Raft that loops, CPU", cost.cpu, "s", at_most(10), note)
