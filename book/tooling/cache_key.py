@@ -18,6 +18,7 @@ from pathlib import Path
 from IPython.core.inputtransformer2 import TransformerManager
 
 from autograder.catalog import LABS
+from autograder.steps import STEPS_FILE
 from book.tooling.import_graph import imported, lab_files, modules_of, reached_from, string_literals
 
 CELL = re.compile(r"^```\{code-cell\}.*?\n(.*?)^```$", re.MULTILINE | re.DOTALL)
@@ -80,10 +81,12 @@ def dependencies(code: str, project: Path) -> set[Path]:
     )
     needed |= _command_modules(code)
     needed |= {name for name in modules if name.startswith("book.") and name.split(".")[-1] in labs}
-    # pytest reads a lab's notebook, to warn about cells that were not run.
-    notebooks = (project / "labs" / lab / f"{lab}.ipynb" for lab in labs)
+    # pytest reads a lab's notebook, to warn about cells that were not run, and its list of steps.
+    pytest_inputs = (
+        project / "labs" / lab / name for lab in labs for name in (f"{lab}.ipynb", STEPS_FILE)
+    )
     return {
-        *(path for path in notebooks if "autograder.plugin" in needed and path.exists()),
+        *(path for path in pytest_inputs if "autograder.plugin" in needed and path.exists()),
         *(path for name in ALWAYS if (path := project / name).exists()),
         *_figure_assets(project),
         *programs,

@@ -113,3 +113,13 @@ def test_magics_and_invalid_python_are_handled(tmp_path: Path, cell: str) -> Non
     other = {**files, "book/story.md": "There was a king"}
     same = _key(tmp_path / "before", files) == _key(tmp_path / "after", other)
     assert same is ("story.md" not in cell)
+
+
+@pytest.mark.parametrize("file", ["labs/kv/kv.ipynb", "labs/kv/steps.json"])
+def test_cell_that_runs_pytest_depends_on_the_lab_files_that_it_reads(
+    tmp_path: Path, file: str
+) -> None:
+    cell = '```{code-cell} ipython3\nrun(["pytest", "kv", "--step", "1"])\n```\n'
+    files = {**FILES, **UNRELATED, "book/stock.md": cell, file: "[]"}
+    other = {**files, file: "[{}]"}
+    assert _key(tmp_path / "before", files) != _key(tmp_path / "after", other)
