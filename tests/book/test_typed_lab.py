@@ -19,6 +19,8 @@ from tests.book.test_typing import type_file
 from tests.book.workspace import Workspace
 
 LOCK = "lock/lock.py"
+# Find and read the lines in one step, because highlighting may replace their elements at any time.
+READ_LINES = "(editor) => [...editor.querySelectorAll('.cm-line')].map((line) => line.textContent)"
 BODIES = {
     "__init__": """\
 self.clerk = clerk
@@ -91,7 +93,7 @@ class Typist:
         assert self.tab.saved(LOCK) == self.text
         lines = self.tab.editor.locator(".cm-line")
         lines.nth(self.text.count("\n")).wait_for()  # the editor draws its last lines a frame later
-        assert lines.all_text_contents() == self.text.split("\n")
+        assert self.tab.editor.evaluate(READ_LINES) == self.text.split("\n")
 
 
 def graded(tab, directory):
