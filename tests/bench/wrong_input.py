@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import ast
 import json
-import re
 import shutil
 import subprocess
 import sys
 import tempfile
 from contextlib import suppress
 from pathlib import Path
+from xml.etree import ElementTree
+
+import msgspec
 
 from autograder.catalog import REPOSITORY
 from autograder.cluster.hosts.watchdog import CPU_LIMIT
 from autograder.services.store.limits import MAX_DATA
+from autograder.verdict import PROPERTY, TestVerdict
 from labs.node import Aborted
 from tests.bench.commands import run_module
 from tests.bench.results import Row, at_least, at_most
@@ -66,11 +70,24 @@ def _edited(root: Path, file: str, line: str, inserted: str) -> Path:
 
 
 def _loop(root: Path) -> Row:
-    cost = run_module("pytest", "-p", "no:cacheprovider", root / "raft", code=1)
-    if "infinite loop" not in cost.output or not re.search(r"raft\.py:\d+ in _commit", cost.output):
+    xml = root / "results.xml"
+    cost = run_module("pytest", "-p", "no:cacheprovider", "--junitxml", xml, root / "raft", code=1)
+    if "_commit" not in _looping_functions(xml):
         raise RuntimeError(f"the report does not locate the loop:\n{cost.output}")
     note = f"{cost.cpu / CPU_LIMIT:.2f} times the limit of one step; {cost.real:.1f} s of real time"
     return Row("pytest on a Raft that loops, CPU", cost.cpu, "s", at_most(10), note)
+
+
+def _looping_functions(xml: Path) -> list[str]:
+    """Return the functions on the stack of each infinite loop in a JUnit XML report."""
+    properties = ElementTree.parse(xml).iterfind(f".//property[@name='{PROPERTY}']")
+    verdicts = [ast.literal_eval(each.attrib["value"]) for each in properties]
+    return [
+        frame.function
+        for verdict in msgspec.convert(verdicts, list[TestVerdict])
+        if verdict.infinite_loop and verdict.failure and verdict.failure.traceback
+        for frame in verdict.failure.traceback.raised.frames
+    ]
 
 
 def _grade(label: str, root: Path, lab: str, target: float, quick: bool) -> Row:
