@@ -12,6 +12,7 @@ from __future__ import annotations
 import asyncio
 import math
 from contextlib import suppress
+from random import Random
 from string import ascii_lowercase
 
 from autograder.checkers.labels import join_names
@@ -33,7 +34,9 @@ _WORD = f"the word of {_LETTERS:,} letters"
 
 async def start_job(cluster: Cluster) -> Job:
     """Start the job. The long word has another position in each input."""
-    word = "".join(cluster.random.choices(ascii_lowercase, k=_LETTERS))
+    # The word is fixed because the workers' two `hash` salts put one word in eight in the same
+    # partition, which would hide that mistake. They disagree on this word, on both hosts.
+    word = "".join(Random(0).choices(ascii_lowercase, k=_LETTERS))
     files = {f"book-{x}.txt": " ".join([*WORDS[:x], word, WORDS[-1]]) for x in range(_INPUTS)}
     job = Job(cluster, files, _REDUCES, folder="job", lenient=True)
     await job.start(_WORKERS, **{"map #2": _ENDLESS})
