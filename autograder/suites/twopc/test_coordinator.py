@@ -128,10 +128,12 @@ async def test_slow_vote_is_awaited(cluster: Cluster) -> None:
         with lose(cluster, "Z", *DECISIONS):  # one client, whose first transaction stays open
             slow.append(peers.new(writes=_EVERYWHERE))
             await peers.outcome(slow[-1], REPLY_LIMIT)
-            # Only in some rounds does a resent Transact's handler propose a losing decision.
-            for _ in cluster.rounds(16):
+            for _ in cluster.rounds(4):
                 slow.append(peers.new(after=slow[-1]))
                 await peers.outcome(slow[-1], REPLY_LIMIT)
+    # Above, the handlers of a resent Transact disagree only by chance. Here they always do.
+    await _no_after_commit(peers, peers.new())
+    await asyncio.sleep(PROMPT)
     await peers.monitor.must_release("the last fault")
 
 
