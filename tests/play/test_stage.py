@@ -212,8 +212,9 @@ def test_running_game_records_ahead_of_itself(stage, address):
     stage.press("Run")
     stage.page.wait_for_function("player.playhead.time > 4e6")
     stage.press("Crash n3")
+    # The moment of the crash varies. At some, such as 4.6 s, the vote splits and term 2 has no leader.
     stage.page.wait_for_function(
-        "player.recording?.narration.some(([, text]) => text.includes('wins term 2'))"
+        "player.recording?.narration.some(([, text]) => /n[12] wins term/.test(text))"
     )
     stage.press("Pause", "Save as a test")
     stage.page.wait_for_function("files.length")
