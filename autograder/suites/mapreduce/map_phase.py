@@ -70,9 +70,10 @@ async def check_partitions(job: Job) -> None:
     await asyncio.sleep(HANDOVER)  # the idle worker asks for a task, and the last files appear
     finished = {call.name: call for call in job.runs("map") if call.end < math.inf}
     homes: dict[int, str] = {}  # the description of a file with the word, by reduce task
-    for name, call in finished.items():
-        x = job.inputs.index(name)
-        large = {y: file for y in range(_REDUCES) if _size(job, file := f"mr-{x}-{y}") >= _LARGE}
+    # Tasks without a large file come first. If the names are swapped, all tasks write the word to
+    # mr-0-0, mr-0-1 and so on, which looks as if task 0 had written it to several partitions.
+    for name in sorted(finished, key=lambda name: bool(_large_files(job, name))):
+        call, x, large = finished[name], job.inputs.index(name), _large_files(job, name)
         if len(large) != 1:
             found = (
                 join_names([*large.values()])
@@ -95,6 +96,12 @@ async def check_partitions(job: Job) -> None:
             involved=(call.node,),
             moment=round(call.end * 1e6),
         )
+
+
+def _large_files(job: Job, name: str) -> dict[int, str]:
+    """Return the intermediate files of an input that can hold the long word, by reduce task."""
+    x = job.inputs.index(name)
+    return {y: file for y in range(_REDUCES) if _size(job, file := f"mr-{x}-{y}") >= _LARGE}
 
 
 def _size(job: Job, name: str) -> int:
