@@ -10,7 +10,7 @@ from autograder.checkers.labels import counted
 from autograder.cluster.runner.final_checks import heal
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.workers import HANDOVER, REASSIGN_LIMIT
+from autograder.suites.mapreduce.workers import HANDOVER, TASK_TIMEOUT
 from autograder.suites.support.scripts import log_step, script
 from autograder.testing import Cluster, Member
 
@@ -68,7 +68,9 @@ async def kill_newcomer(job: Job) -> None:
 
 async def check_take_over(job: Job, worker: Member, lost_at: float) -> None:
     """Wait as long as rule 5 allows for a new worker to begin a task that was lost at `lost_at`."""
-    left = lost_at + REASSIGN_LIMIT + MARGIN - job.cluster.now
+    # A worker that joins after the timeout, such as 14 s after the loss, still gets the whole handover.
+    available_at = max(lost_at + TASK_TIMEOUT, job.joined_at[worker.id])
+    left = available_at + HANDOVER + MARGIN - job.cluster.now
     req.REASSIGNS.check(
         await job.wait_for_call(worker, None, 1, left),
         f"{worker.id} was still idle at {job.cluster.now:.1f} s, although no worker had taken over "

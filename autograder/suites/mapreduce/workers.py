@@ -42,6 +42,7 @@ class Workers:
         self.is_mounted = False  # whether new workers see `folder` as a file system of its own
         self.time_limit = GIVE_UP_LIMIT  # seconds for any wait that has no deadline of its own
         self.workers: list[Member] = []
+        self.joined_at: dict[str, float] = {}  # in seconds, by worker ID
         self.coordinator: Member
         self._ids: set[str] = set()  # of the job's nodes, including one that is starting
 
@@ -66,6 +67,7 @@ class Workers:
         self._ids.add(id := self.next_worker_id())
         worker = await self.cluster.start(WORKER, id, **options)
         self.workers.append(worker)
+        self.joined_at[id] = self.cluster.now
         return worker
 
     def next_worker_id(self) -> str:
