@@ -60,6 +60,12 @@ async def test_copies_after_later_operations(cluster: Cluster) -> None:
     await other.must_get("k", "de")
     await one.must_append("k", "f", old="de")
     await walk_server(store, walks=14)
+    await store.send("third", 1, "put", "j", "a")
+    await store.send("third", 2, "get", "j")
+    await store.send_append("third", 3, "j", "b")
+    cluster.injected("a duplicate of a get arrives between its clerk's next append and the retry")
+    await store.send("third", 2, "get", "j")
+    await store.must_repeat("third", 3, "j", "b", old="a")
 
 
 @points(4)

@@ -136,6 +136,9 @@ async def test_snapshot_knows_what_was_answered(cluster: Cluster) -> None:
         await group.expect(late, size * "v", because=_IN_ORDER)
         await install_snapshot(group)
         await group.expect(late, size * "v", because=_SAME_REPLY)
+        # The restored reply must not depend on the key's value.
+        await group.expect(group.operation("later", "put", "large", "w"), OK)
+        await group.expect(late, size * "v", because=_SAME_REPLY)
 
 
 # Each schedule executes `write` once and then `other`, and returns the attempts that await a reply.
