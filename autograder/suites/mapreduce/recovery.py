@@ -73,8 +73,8 @@ async def check_take_over(job: Job, worker: Member, lost_at: float) -> None:
     left = available_at + HANDOVER + MARGIN - job.cluster.now
     req.REASSIGNS.check(
         await job.wait_for_call(worker, None, 1, left),
-        f"{worker.id} was still idle at {job.cluster.now:.1f} s, although no worker had taken over "
-        f"a task that was lost at {lost_at:.1f} s",
+        f"{worker.id} was still idle at {job.cluster.now:.1f} s; expected it to begin a task, "
+        f"because a task was lost at {lost_at:.1f} s",
         involved=(job.coordinator.id, worker.id),
     )
 
