@@ -4,7 +4,6 @@ from __future__ import annotations
 
 # Your imports here.
 from dataclasses import dataclass
-from typing import NamedTuple
 
 from labs.node import Message, Node, Request, handler
 
@@ -54,19 +53,17 @@ class Read(Request[ReadOk]):
 
 @dataclass(frozen=True)
 class News(Message):
-    """Log segments. `parts` maps each log's owner to a start index and the messages from there.
+    """Log segments. `parts` maps each log's owner to a start index and the messages from there."""
 
-    `counts` is the sender's version vector: the length of its gap-free prefix of each log.
-    """
-
-    from_: str
-    counts: dict[str, int]
     parts: dict[str, tuple[int, list[int]]]
 
 
 @dataclass(frozen=True)
 class Digest(Message):
-    """The sender's version vector. A receiver that has more messages sends them back."""
+    """The sender's version vector: the length of its gap-free prefix of each log.
+
+    A receiver that has more messages sends them back.
+    """
 
     from_: str
     counts: dict[str, int]
@@ -84,7 +81,7 @@ class FastBroadcast(Node):
 
     async def main(self) -> None:
         """Run anti-entropy in the background, to recover lost messages."""
-        # If no peer has been seen to be up to date for a while, send a digest.
+        # Send a digest to a random peer at regular intervals.
         raise NotImplementedError("FastBroadcast.main is not implemented")
 
     @handler
@@ -104,8 +101,7 @@ class FastBroadcast(Node):
 
     @handler
     async def news(self, request: News) -> None:
-        """Store the new messages, and detect any that are missing."""
-        # If this fills a gap, others may have the same gap: send a digest soon.
+        """Store the new messages."""
         raise NotImplementedError("FastBroadcast.news is not implemented")
 
     @handler

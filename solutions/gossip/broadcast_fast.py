@@ -4,11 +4,10 @@ from __future__ import annotations
 
 # BEGIN SOLUTION
 import asyncio
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 # END SOLUTION
 from dataclasses import dataclass
-from typing import NamedTuple
 
 from labs.node import Message, Node, Request, handler
 
@@ -21,13 +20,13 @@ from gossip.journal import Journal
 # Design: direct sends for speed, and anti-entropy for reliability.
 #
 # A node appends a client's message to its own log and sends it straight to every other node, which
-# takes one hop. Nodes neither acknowledge nor retry. Instead, each message between them carries the
-# sender's version vector, in which the receiver can see its own gaps. If a gap stays open for a
-# tick, the node sends a digest to a peer that is ahead, and receives the missing segments. A loss
-# that no later message reveals is found by an occasional digest to a random peer.
+# takes one hop. Nodes neither acknowledge nor retry. Instead, each node regularly sends a digest to
+# a random peer, and the two exchange the segments that either one lacks.
+#
+# A node sends digests even while it seems to be up to date. Peers that agree with each other may all
+# lack the same message, for example because the only node that has it was partitioned.
 
-_TICK = 0.5  # seconds; a message missing for this long is lost, not just in flight
-_DIGEST_AFTER = 2.0  # seconds without a sign that peers are up to date, before sending a digest
+_DIGEST_INTERVAL = 0.5  # seconds; twenty rounds of gossip fit into the deadline of rule 3
 _MAX_SEGMENT = 500  # maximum number of messages per log segment
 # END SOLUTION
 
@@ -73,19 +72,17 @@ class Read(Request[ReadOk]):
 
 @dataclass(frozen=True)
 class News(Message):
-    """Log segments. `parts` maps each log's owner to a start index and the messages from there.
+    """Log segments. `parts` maps each log's owner to a start index and the messages from there."""
 
-    `counts` is the sender's version vector: the length of its gap-free prefix of each log.
-    """
-
-    from_: str
-    counts: dict[str, int]
     parts: dict[str, tuple[int, list[int]]]
 
 
 @dataclass(frozen=True)
 class Digest(Message):
-    """The sender's version vector. A receiver that has more messages sends them back."""
+    """The sender's version vector: the length of its gap-free prefix of each log.
+
+    A receiver that has more messages sends them back.
+    """
 
     from_: str
     counts: dict[str, int]
@@ -104,23 +101,14 @@ class FastBroadcast(Node):
         self._journal = Journal(self.disk)
         self._logs = _Logs()
         self._logs.add({self.id: (0, self._journal.entries())})
-        self._gaps: dict[str, _Gap] = {}  # by log, the last peer that was seen to be ahead
-        self._old_gaps: list[_Gap] = []  # the gaps that were already open at the previous tick
-        self._quiet_time = 0.0  # seconds since a peer was last seen to have all local messages
         # END SOLUTION
 
     async def main(self) -> None:
         """Run anti-entropy in the background, to recover lost messages."""
-        # BEGIN SOLUTION: If no peer has been seen to be up to date for a while, send a digest.
+        # BEGIN SOLUTION: Send a digest to a random peer at regular intervals.
         while self._others:
-            await asyncio.sleep(_TICK)
-            self._quiet_time += _TICK
-            overdue = self._unfilled(self._old_gaps)
-            if overdue:
-                self._send_digest(self.random.choice(overdue).peer)
-            elif self._quiet_time >= _DIGEST_AFTER:
-                self._send_digest(self.random.choice(self._others))
-            self._old_gaps = self._unfilled(self._gaps.values())
+            await asyncio.sleep(_DIGEST_INTERVAL)
+            self._send_digest(self.random.choice(self._others))
         await super().main()
         # END SOLUTION
 
@@ -140,7 +128,7 @@ class FastBroadcast(Node):
         part = {self.id: (self._logs.count(self.id), [request.message])}
         self._logs.add(part)
         for other in self._others:
-            self.send(other, News(self.id, self._logs.counts(), part))
+            self.send(other, News(part))
         return BroadcastOk()
         # END SOLUTION
 
@@ -153,13 +141,9 @@ class FastBroadcast(Node):
 
     @handler
     async def news(self, request: News) -> None:
-        """Store the new messages, and detect any that are missing."""
-        # BEGIN SOLUTION: If this fills a gap, others may have the same gap: send a digest soon.
-        repaired = any(gap.log in request.parts for gap in self._old_gaps)
+        """Store the new messages."""
+        # BEGIN SOLUTION
         self._logs.add(request.parts)
-        self._observe_counts(request.from_, request.counts)
-        if repaired:
-            self._quiet_time = _DIGEST_AFTER
         # END SOLUTION
 
     @handler
@@ -167,8 +151,7 @@ class FastBroadcast(Node):
         """Send the messages that the sender lacks, and request those that this node lacks."""
         # BEGIN SOLUTION
         if parts := self._logs.segments_after(request.counts):
-            self.send(request.from_, News(self.id, self._logs.counts(), parts))
-        self._observe_counts(request.from_, request.counts)
+            self.send(request.from_, News(parts))
         if _is_ahead(request.counts, self._logs.counts()):
             self._send_digest(request.from_)
         # END SOLUTION
@@ -177,20 +160,6 @@ class FastBroadcast(Node):
     def _send_digest(self, peer: str) -> None:
         """Send this node's version vector; a peer that has more messages will send them."""
         self.send(peer, Digest(self.id, self._logs.counts()))
-        self._quiet_time = 0.0
-
-    def _unfilled(self, gaps: Iterable[_Gap]) -> list[_Gap]:
-        """Return the gaps that have not been filled yet."""
-        return [gap for gap in gaps if gap.length > self._logs.count(gap.log)]
-
-    def _observe_counts(self, peer: str, counts: Mapping[str, int]) -> None:
-        """Compare a peer's version vector with ours, and record where the peer is ahead."""
-        own = self._logs.counts()
-        # A peer that is behind must not postpone our digest, or it might never see its gap.
-        if not _is_ahead(own, counts):
-            self._quiet_time = 0.0
-        gaps = [_Gap(log, n, peer) for log, n in counts.items() if n > own.get(log, 0)]
-        self._gaps.update((gap.log, gap) for gap in gaps)
 
     # END SOLUTION
 
@@ -199,14 +168,6 @@ class FastBroadcast(Node):
 def _is_ahead(counts: Mapping[str, int], other: Mapping[str, int]) -> bool:
     """Return whether a version vector covers a message that `other` lacks. Both can be ahead."""
     return any(length > other.get(log, 0) for log, length in counts.items())
-
-
-class _Gap(NamedTuple):
-    """A log of which `peer` has `length` messages, more than this node has."""
-
-    log: str
-    length: int
-    peer: str
 
 
 class _Logs:

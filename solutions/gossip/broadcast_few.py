@@ -25,8 +25,9 @@ from gossip.journal import Journal
 # so the batch also confirms that the hub has the message. A node that gets no confirmation fails
 # over to the next hub. Nodes need not agree on the hub: a second one only costs extra messages.
 #
-# Losses are repaired as in `broadcast_fast.py`. A node that sees a lasting gap sends a digest to a
-# peer that is ahead, and an occasional digest to a random peer finds the remaining losses.
+# Losses are repaired with digests, as in `broadcast_fast.py`, but with fewer of them. A node that
+# sees a lasting gap sends a digest to a peer that is ahead, and an occasional digest to a random peer
+# finds the remaining losses. A node that receives a repair forwards it to all other nodes.
 
 _BATCH_DELAY = 0.3  # seconds for which a hub collects messages into one batch
 _HUB_TIMEOUT = 1.5  # seconds to wait for a hub to forward messages, before failing over
