@@ -22,10 +22,12 @@ from autograder.suites.support.walks import Walk, action
 from autograder.testing import Member
 
 GROUPS = "A", "B", "C", "D", "BC"  # A never leaves, and the last name contains two others
+OPPOSITE = {"join": "leave", "leave": "join"}
 _OUTAGE = 1.1  # seconds; enough for a timeout
 _LONG_PAUSE = 3_000  # seconds; less than the timeout of the configuration store's clerk
 # A call may complete the reconfigurations before and after its own, and meet an outage.
 _LIMIT = 4 * CHANGE_LIMIT
+_RETRY_MESSAGES = 40  # enough for a controller that has lost a race to read and write again
 
 
 @dataclass
@@ -122,6 +124,23 @@ class ControllerWalk(Walk):
             self.log(f"group {group}, which has left, is shut down")
             self._harness.groups.replace_server(group)
 
+    async def undo_after_lost_race(self, random: Random) -> None:
+        """Let a controller lose a race, and undo its change as soon as its retry has stored it.
+
+        This is scripted, because about one run in forty has no walk that gets this far.
+        """
+        rival, late = (controller.id for controller in self._controllers[:2])
+        own, other = random.sample(GROUPS[1:], 2)
+        call = self._call(late, self._change_of(own), own)
+        await self._run(late, random, 1)
+        self._call(rival, self._change_of(other), other)
+        await self._run(rival, random, None)
+        for _ in range(_RETRY_MESSAGES):
+            if call.fulfilled_by is None:
+                await self._run(late, random, 1)
+        self._call(rival, self._change_of(own), own)
+        await self._run(rival, random, None)
+
     async def verify(self) -> None:
         """Let all calls return, and check the configuration."""
         for id in [*self._calls]:
@@ -131,8 +150,14 @@ class ControllerWalk(Walk):
 
     def _begin(self, id: str, random: Random, group: str = "") -> _Call:
         group = group or random.choice(self._targets)
-        useful, idle = ("leave", "join") if group in self._stored.groups else ("join", "leave")
-        [name] = random.choices((useful, idle, "finish"), (8, 2, 1))
+        useful = self._change_of(group)
+        [name] = random.choices((useful, OPPOSITE[useful], "finish"), (8, 2, 1))
+        return self._call(id, name, group)
+
+    def _change_of(self, group: str) -> str:
+        return "leave" if group in self._stored.groups else "join"
+
+    def _call(self, id: str, name: str, group: str) -> _Call:
         self.log(f"{id} calls {name}({'' if name == 'finish' else repr(group)})")
         request = self._harness.begin(self.cluster.members[id], name, group)
         call = self._calls[id] = _Call(request, name, group)

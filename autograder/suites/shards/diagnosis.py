@@ -29,6 +29,7 @@ from autograder.suites.support.requests import (
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.testing import Cluster, Requirement, Violation
 
+BYSTANDER = "bystander"  # the client of the gets whose results no test checks
 _STEPS = "freeze", "install", "delete"
 _MAX_CHANGES = 4  # that a failure lists
 
@@ -167,8 +168,9 @@ def _wrong_data(
 
 
 def _since_last_get(exchange: Exchange, earlier: list[Exchange]) -> list[Exchange]:
-    """Return the changes since the last get that had already returned a result for the same key."""
-    gets = (each for each in earlier if each.request.type == "get" and each.key == exchange.key)
+    """Return the changes since the last checked get that had returned a result for the same key."""
+    checked = (each for each in earlier if each.request.src != BYSTANDER)
+    gets = (each for each in checked if each.request.type == "get" and each.key == exchange.key)
     seen = max(
         (e.arrived for e in gets if e.has_result and e.replied < exchange.arrived), default=0
     )

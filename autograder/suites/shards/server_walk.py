@@ -9,6 +9,7 @@ from random import Random
 
 from autograder.checkers.history import format_call
 from autograder.suites.shards.configs import SHARDS, key_in, shard_of
+from autograder.suites.shards.diagnosis import BYSTANDER
 from autograder.suites.shards.scripted import (
     DELIVERIES,
     Get,
@@ -233,16 +234,34 @@ class MovingShardsWalk(Walk):
                 await self._advance(shard, self._random)
             await self._put_as_guest(shard, self._random)
         for group in self._groups:
-            for put in self._last_puts.values():
-                if self._owner(put.key) is group:
-                    await self._put(group, put, self._random)
-            for shard in self._shards.values():
-                own = [step for to, step in shard.done if to is group]
-                for type, part in (("delete", slice(1)), ("install", slice(-1, None))):
-                    for step in [step for step in own if step.type == type][part]:
-                        await self._step(group, step, self._random)
-                for key in shard.keys:
-                    await self._get(group, key, self._random)
+            await self._verify_group(group)
+        if 0 in self._shards:  # in one walk of each run
+            await self._return_before_delete(self._shards[0])
+
+    async def _verify_group(self, group: ShardGroup) -> None:
+        for put in self._last_puts.values():
+            if self._owner(put.key) is group:
+                await self._put(group, put, self._random)
+        for shard in self._shards.values():
+            own = [step for to, step in shard.done if to is group]
+            for type, part in (("delete", slice(1)), ("install", slice(-1, None))):
+                for step in [step for step in own if step.type == type][part]:
+                    await self._step(group, step, self._random)
+            for key in shard.keys:
+                await self._get(group, key, self._random)
+
+    async def _return_before_delete(self, shard: _Shard) -> None:
+        """Move a shard away, change it, and move it back to a group that still has its old data."""
+        home = shard.owner
+        assert home is not None
+        away = next(group for group in self._groups if group is not home)
+        for old, new in ((home, away), (away, home)):
+            config = next(old.clients.configs)
+            steps = (old, "freeze"), (new, "install")
+            shard.remaining = [(to, Step(type, shard.number, config)) for to, type in steps]
+            while shard.remaining:
+                await self._advance(shard, self._random)
+            await self._put_as_guest(shard, self._random)
 
     def shorten_script(self) -> None:
         """Omit the lines that are least likely to explain the failure of the last request."""
@@ -366,7 +385,7 @@ class MovingShardsWalk(Walk):
         """Return requests of the same type that must have no effect."""
         shards = self._shards.values()
         if isinstance(operation, Get):
-            return [Get(key) for key in self._shards[shard_of(operation.key)].keys[1:]]
+            return [Get(key, BYSTANDER) for key in self._shards[shard_of(operation.key)].keys[1:]]
         if isinstance(operation, Put):
             return [*self._replies][-4:]
         steps = (step for shard in shards for to, step in shard.done if to is group)

@@ -9,7 +9,7 @@ from random import Random
 
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.controller_harness import CHANGE_LIMIT, ControllerHarness
-from autograder.suites.shards.controller_walk import GROUPS, ControllerWalk
+from autograder.suites.shards.controller_walk import GROUPS, OPPOSITE, ControllerWalk
 from autograder.suites.shards.deployment import deploy
 from autograder.suites.shards.test_mover import groups_after, maybe_at_first
 from autograder.suites.shards.test_moves import join_initial_groups
@@ -21,7 +21,6 @@ from autograder.suites.support.scripts import log_step, script
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, Member, cases, enforces, points, variants
 
-_OPPOSITE = {"join": "leave", "leave": "join"}
 _SEQUELS = {
     "another controller finishes it": "",
     "another controller finishes and undoes it": "undo",
@@ -138,7 +137,7 @@ async def _overtake(
 ) -> None:
     """Pause a call that adds or removes group C, while another controller makes the same change."""
     cluster, change = harness.cluster, "leave" if name == "finish" else name
-    await harness.reset(groups_after("ABDE", _OPPOSITE[change], "C"), Random(0))
+    await harness.reset(groups_after("ABDE", OPPOSITE[change], "C"), Random(0))
     groups = groups_after("ABDE", change, "C")
     if name == "finish":
         log_step(cluster, "a controller begins leave('C'), and crashes")
@@ -150,7 +149,7 @@ async def _overtake(
         if sequel == "race" and not has_written:
             log_step(cluster, f"a controller begins {change}('C'), and crashes")
             await harness.begin_and_crash(groups, random=Random(0))
-        for each in {"undo": [change, _OPPOSITE[change]], "race": []}.get(sequel, [change]):
+        for each in {"undo": [change, OPPOSITE[change]], "race": []}.get(sequel, [change]):
             log_step(cluster, f"{other.id} calls {each}('C'), which returns")
             await harness.change(other, each, "C")
             groups = groups_after(groups, each if has_written else change, "C")
@@ -181,6 +180,11 @@ async def test_late_mover_undoes_nothing(cluster: Cluster, doubtful: bool) -> No
     await harness.recover(controllers[0])
     harness.deviations.enforce(req.BALANCED, req.DELETES)
     await run_walks(cluster, lambda _: ControllerWalk(harness, controllers, doubtful), 20, steps=10)
+    with script(cluster):
+        walk = ControllerWalk(harness, controllers, has_maybe=False)
+        await walk.start(cluster.random)
+        await walk.undo_after_lost_race(cluster.random)
+        await walk.verify()
 
 
 test_several_move_at_once_on_own_layers = on_own_layers(test_several_move_at_once)
