@@ -171,7 +171,12 @@ def _wrong_result(
         is_proven = exchange.request.type == "put" or any(each.result for each in gets)
         return req.RESTORES_STATE if is_proven and exchange.key else req.READS_RESTORED_STATE
     if {error.outcome, *error.allowed} - {DEPOSED} == {MISSING, MISMATCH}:
-        return req.RIGHT_REJECTION
+        # For example, n2 restores a snapshot that lacks a key, n1 serves the key for a while, and n2
+        # is elected. n1's correct replies do not show that n2 ever had the key.
+        server = exchange.request.dest
+        own = [e for e in earlier if e.arrived < exchange.restored or e.request.dest == server]
+        is_lost = error.outcome == MISSING and _comes_from_snapshot(cluster, exchange, own)
+        return req.RESTORES_STATE if is_lost else req.RIGHT_REJECTION
     history = [each for each in cluster.history if each.args[0] == exchange.key]
     is_restored = exchange.request.type == "put" and exchange.restored
     if is_restored or check(history, VersionedStore).verdict is Verdict.FAIL:
@@ -199,7 +204,7 @@ def _comes_from_snapshot(cluster: Cluster, exchange: Exchange, earlier: list[Exc
     if not earlier or earlier[-1].arrived > exchange.restored:
         return False
     _, last = cluster.trace.events[exchange.restored].notification
-    return any(index <= last for index, _ in earlier[0].places("submitted"))
+    return any(index <= last for each in earlier for index, _ in each.places("submitted"))
 
 
 def _applied_new_entry(exchange: Exchange) -> bool:

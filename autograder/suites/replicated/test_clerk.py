@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from random import Random
 from typing import Any, NamedTuple
@@ -26,6 +26,7 @@ from autograder.suites.support.requests import (
     invoke,
 )
 from autograder.suites.support.scripted_group import skip_time
+from autograder.suites.support.scripts import script
 from autograder.suites.support.versioned_clerk import is_harmless_maybe
 from autograder.suites.support.walks import Walk, action, run_walks
 from autograder.testing import (
@@ -49,6 +50,7 @@ _IN_FLIGHT = 0.01  # seconds after which all requests of a finished operation ha
 _MAX_RATE = 100  # limit on the requests per second for one operation
 _ROUNDS = 1_030  # rounds of retries after which a timeout that doubles each round overflows a float
 _MAX_OUTAGE = 600  # seconds after which the test stops waiting for a slow clerk's retries
+_LONG_SEARCH = 5  # seconds without a leader, in which a clerk tries every server many times
 _PAUSE_TIME = 300  # seconds for which a clerk is paused
 
 
@@ -174,8 +176,14 @@ class _SearchWalk(Walk):
 
     @action(1.5)
     async def lose_leader(self, random: Random) -> None:
-        group, seconds = self._group, random.choice((0.3, 2, 20, 60)) * random.uniform(0.5, 1)
-        silent = random.sample(group.servers, random.choice((1, 5)))
+        seconds = random.choice((0.3, 2, 20, 60)) * random.uniform(0.5, 1)
+        silent = random.sample(self._group.servers, random.choice((1, 5)))
+        await self.outage(random, seconds, silent)
+        await random.choice((self.elect, self.silence, self.silence))(random)
+
+    async def outage(self, random: Random, seconds: float, silent: Sequence[str]) -> None:
+        """Run a get while no server leads for some time, and then elect one."""
+        group = self._group
         group.leader, group.silent = None, {*silent}
         self.log(
             f"a get finds no leader for {seconds:.1f} s, with {', '.join(sorted(silent))} silent"
@@ -186,7 +194,6 @@ class _SearchWalk(Walk):
         group.leader, group.silent = random.choice(group.servers), set()
         self.log(f"{group.leader} is elected, and all servers reply")
         await self._finish(operation, GET, _RECOVERY_LIMIT)
-        await random.choice((self.elect, self.silence, self.silence))(random)
 
     @action(2, always=True)
     async def idle(self, random: Random) -> None:
@@ -252,6 +259,11 @@ async def test_silent_servers_are_left(cluster: Cluster) -> None:
         group.silent, group.leader = {*group.servers[at : at + silent]}, group.servers[at + 2]
         await run(group, clerk, kind, FAILOVER_LIMIT)
     await _walk_searches(group, clerk, 16)
+    if cluster.engine.virtual:
+        with script(cluster):
+            walk = _SearchWalk(group, clerk, counts_requests=False)
+            await walk.outage(cluster.random, 60, group.servers)
+            await walk.silence(cluster.random)
 
 
 @points(5)
@@ -268,7 +280,19 @@ async def test_what_is_a_maybe(cluster: Cluster) -> None:
             group.outcomes = [fault]
             operation = await begin(group, clerk, kind)
             await operation.expect(*_outcomes(kind, fault), within=_DEFAULT_LIMIT)
+    await _lose_reply_before_outage(group, clerk)
     await walk_clerks(cluster, CLERK, EXACT_CLERK, walks=24)
+
+
+async def _lose_reply_before_outage(group: FakeGroup, clerk: Session) -> None:
+    """Require that a clerk's doubt about a put outlasts a long search for the leader."""
+    await asyncio.sleep(_IN_FLIGHT)
+    leader, group.leader, group.outcomes = group.leader, None, [Attempt.REPLY_LOST]
+    put = await begin(group, clerk, _PUT)
+    group.cluster.injected(f"the group has no leader for {_LONG_SEARCH} s")
+    await put.ends_within(_LONG_SEARCH)
+    group.leader = leader
+    await put.expect(*_outcomes(_PUT, Attempt.REPLY_LOST), within=_DEFAULT_LIMIT)
 
 
 @optional

@@ -31,6 +31,7 @@ from autograder.suites.support.scripted_group import (
     LOG_STATES,
     SNAPSHOT_STATES,
     Transition,
+    fail_over,
     install_snapshot,
     pause,
 )
@@ -187,7 +188,30 @@ async def test_duplicates_in_flight(cluster: Cluster) -> None:
             await attempts[-1].expect(reply, because="the key held 'a' before it")
             because = f"the value 'a' was followed by ann's {type} of 'b' and bob's append of 'c'"
             await group.expect_value(key, value, because)
+    await _repeat_empty_append(group)
+    for type in _WRITES.values():
+        await _retry_lost_entry(group, type)
     await walk_servers(group, 14, exact_reads=True)
+
+
+async def _repeat_empty_append(group: OnceGroup) -> None:
+    """Require the original reply for an append that did not change its key."""
+    key = group.new_key()
+    append = group.operation("ann", "append", key, "")
+    await group.expect(append, "", because=_IN_ORDER)
+    await group.expect(group.operation("bob", "put", key, "a"), OK)
+    await group.expect(append, "", because=_SAME_REPLY)
+
+
+async def _retry_lost_entry(group: OnceGroup, type: str) -> None:
+    """Require that a write whose entry is lost in an election fails, and that its retry is executed."""
+    write = group.operation("ann", type, group.new_key(), "a")
+    server, attempt = group.leader, await group.send(*write)
+    await fail_over(group)
+    await attempt.expect_error(because="no entry for it was committed")
+    await group.elect(server)  # only this server can remember the lost attempt
+    await group.expect(write, "" if type == "append" else OK, because=_IN_ORDER)
+    await group.expect_value(write.key, "a", f"only the retry of ann's {type} was committed")
 
 
 @points(1)

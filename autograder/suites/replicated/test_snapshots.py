@@ -13,10 +13,18 @@ from autograder.suites.replicated.scenarios import SCENARIOS, backlog_commits, c
 from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, KVGroup, start_kv
 from autograder.suites.replicated.store_walks import walk_servers
 from autograder.suites.support.fake_raft import Server
-from autograder.suites.support.requests import MISMATCH, MISSING, OK, REPLY_LIMIT, Request
+from autograder.suites.support.requests import (
+    MISMATCH,
+    MISSING,
+    OK,
+    REPLY_LIMIT,
+    UNAVAILABLE,
+    Request,
+)
 from autograder.suites.support.scripted_group import (
     LOG_STATES,
     SNAPSHOT_STATES,
+    hand_over,
     install_snapshot,
     restart_from_snapshot,
     stay,
@@ -249,7 +257,38 @@ async def test_rules_hold_after_snapshots(cluster: Cluster, size: int) -> None:
         for scenario in cases(cluster, SCENARIOS):
             await install_snapshot(group)
             await scenario(group)
+        await _relay_snapshot(group)
+        await _refuse_later_entry(group)
     await walk_servers(group, 8 * size)
+
+
+async def _relay_snapshot(group: KVGroup) -> None:
+    """Pass a key through a server that restores a snapshot, and takes its next one before any put."""
+    await install_snapshot(group)
+    key = await create_key(group)
+    await install_snapshot(group)
+    await group.catch_up(group.leader)
+    last = group.last
+    for _ in range(3):
+        if group.leader.saved.last <= last:
+            await group.read(MAX_LOG * "k")
+    await hand_over(group)
+    await group.expect(("get", key), ("a", 1), because="it was written before the snapshots")
+
+
+async def _refuse_later_entry(group: KVGroup) -> None:
+    """Have a full disk refuse a put's entry, while an earlier put waits in the log."""
+    key = group.new_key()
+    earlier = await group.send("put", key, "a", 0)
+    await group.leader.order(("fill", True, True))
+    later = await group.send("put", group.new_key(), "a", 0)
+    await group.leader.order(("fill", False))
+    await later.ends_within(REPLY_LIMIT)  # a server may also retry until there is space
+    await group.finish(earlier, later)
+    if await earlier.outcome() == UNAVAILABLE:
+        because = f"{earlier.name} ended with Unavailable"
+        with req.FULL_DISK_IS_FINAL.checking(at_fault=group.leader.id):
+            await group.expect(("get", key), MISSING, because=because)
 
 
 @points(2)
