@@ -1260,7 +1260,8 @@ NAMES: dict[str, str] = {
         Sent=autograder.suites.gossip.log_faults:Sent
         _DOWNTIME=autograder.suites.gossip.log_faults:_DOWNTIME
         _UNRELIABLE_TIME=autograder.suites.gossip.log_faults:_UNRELIABLE_TIME
-        _other_servers=other_servers _wait_briefly=wait_briefly
+        _on_link=autograder.suites.gossip._released:on_link _other_servers=other_servers
+        _wait_briefly=autograder.suites.gossip.log_faults:wait_briefly
         crash_each=autograder.suites.gossip.log_faults:crash_each
         isolate_each=autograder.suites.gossip.log_faults:isolate_each
         lose_power_at=autograder.suites.gossip.log_faults:lose_power_at
@@ -1271,11 +1272,12 @@ NAMES: dict[str, str] = {
         MANY=_MANY_MESSAGES ODD=_UNUSUAL_MESSAGES
         POOR=autograder.suites.gossip.log_faults:_UNRELIABLE_TIME Plan=FaultScript
         SOON=_REPLY_TIMEOUT Sent=autograder.suites.gossip.log_faults:Sent TWINS=_IDENTICAL_ROUNDS
-        all_of=poll_all between=_on_link commit_at_once=commit_concurrently
-        commit_here_and_there=commit_at_random_nodes
+        all_of=poll_all between=autograder.suites.gossip._released:on_link
+        commit_at_once=commit_concurrently commit_here_and_there=commit_at_random_nodes
         crash_each=autograder.suites.gossip.log_faults:crash_each
         cut_each_off=autograder.suites.gossip.log_faults:isolate_each
-        every_client_lists=_list_at_every_client happens=wait_briefly
+        every_client_lists=_list_at_every_client
+        happens=autograder.suites.gossip.log_faults:wait_briefly
         lose_power_at=autograder.suites.gossip.log_faults:lose_power_at
         must_answer=check_availability must_append_once=check_appended_once
         must_be_cheap=check_message_limit must_go_on=check_accepts_sends

@@ -15,6 +15,7 @@ from autograder.testing import Cluster, First, Message, rules
 
 _DOWNTIME = 0.4  # seconds
 _UNRELIABLE_TIME = 4.0  # seconds
+_TEARS = 3  # power losses per node, because one sometimes keeps all of a write, or none of it
 
 
 async def isolate_each(cluster: Cluster) -> None:
@@ -59,7 +60,7 @@ def lose_power_at(kind: str) -> FaultScript:
 
 async def lose_power_in_a_write(cluster: Cluster) -> None:
     """Send each node messages, and cut its power between a write and its fsync, if it uses its disk."""
-    for member in [*cluster.members.values()]:
+    for member in _TEARS * [*cluster.members.values()]:
         # several keys, so that the node owns one
         bodies = ({"type": "send", "key": f"{number} torn", "msg": 1} for number in range(6))
         calls = (cluster.call(member, body, 1.0) for body in bodies)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from random import Random
 from typing import Any
 
@@ -18,7 +18,6 @@ from autograder.suites.gossip.availability import attempt, call
 from autograder.suites.gossip.broadcast_faults import FaultScript
 from autograder.suites.gossip.harness import drive, set_up
 from autograder.suites.gossip.log_contract import LogContract
-from autograder.suites.gossip.log_faults import wait_briefly
 from autograder.suites.gossip.log_polls import (
     POLL_LAG,
     POLL_LAG_AFTER_FAULT,
@@ -30,7 +29,6 @@ from autograder.suites.gossip.outages import other_servers
 from autograder.suites.gossip.restarts import each_crash_point, new_group
 from autograder.testing import (
     Cluster,
-    First,
     Kafka,
     Load,
     Member,
@@ -48,6 +46,7 @@ _MIN_SUCCESS_RATE = 0.99  # without faults
 _MANY_MESSAGES, _BATCH_SIZE = (500, 50)
 RECOVERY_TIME = 5.0  # seconds after a fault until every node must accept messages
 _IDENTICAL_ROUNDS = 10
+_FORWARDING_TIME = 0.2  # seconds for which a send may wait in a batch before its owner is killed
 _SLOW_LINK_DELAY = 0.02  # seconds
 
 _UNUSUAL_MESSAGES: list[Any] = [0, "", None, False, [], {}, {"k": 99}, "a\nb\u2028c\x85", 1]
@@ -205,28 +204,26 @@ async def check_identical_messages(run: Run) -> None:
 
 
 async def check_appended_once(run: Run) -> None:
-    """Check that a `send` is appended at most once if a peer is killed as it replies to the node.
+    """Check that a `send` is appended at most once if a peer is killed before its reply arrives.
 
-    The node that received the `send` may have forwarded it to that peer.
+    The node that received the `send` may have forwarded it to that peer. All of the peer's messages
+    are lost for a while, because the first one may be unrelated, such as a periodic fetch.
     """
     cluster, [first, second] = run.cluster, run.nodes
     for key in ("once", "and once more"):
         # one of them may have to forward it
         for sender, other in ((first, second), (second, first)):
-            reply = First(1, _on_link(other.id, sender.id))
             body = {"type": "send", "key": key, "msg": sender.id}
-            with cluster.network.rule(
-                reply, what=f"{other.id} is killed as it replies to {sender.id}"
-            ):
+            with cluster.network.cut([other.id], [sender.id]):
                 sending = asyncio.ensure_future(attempt(cluster, sender, body))
-                await wait_briefly(reply.reached)
+                await asyncio.sleep(_FORWARDING_TIME)
                 await cluster.crash(other)
             await cluster.restart(other)
             if not await sending:
                 await asyncio.sleep(RECOVERY_TIME)
     await LogContract(cluster, POLL_LAG_AFTER_FAULT).verify_at_deadline(
         "both nodes crash several times, possibly in the middle of a write",
-        "each node receives sends, during which the other is killed as it replies",
+        "each node receives sends, during which the other's replies are lost and it is killed",
     )
 
 
@@ -279,10 +276,6 @@ async def check_isolated_commits(run: Run) -> None:
         )
     await ask(near, "list_committed_offsets", keys=["far"])
     check_listings(cluster)
-
-
-def _on_link(source: str, target: str) -> Callable[[Message], bool]:
-    return lambda message: (message.src, message.dest) == (source, target)
 
 
 async def check_many_messages(run: Run) -> None:
