@@ -45,6 +45,9 @@ async def test_unreliable_network(cluster: Cluster) -> None:
     for version, n in enumerate(cluster.rounds(ROUNDS)):
         await clerk.must_put("x", str(n), version, *RETRIED)
         await clerk.must_get("x", str(n), version + 1)
+    with cluster.network.rule(First(1, is_reply)):  # the loop may have lost no put's reply
+        await clerk.must_put("y", "a", 0, *RETRIED)
+    await clerk.must_get("y", "a", 1)
 
 
 @points(4)
