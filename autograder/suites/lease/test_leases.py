@@ -18,7 +18,7 @@ from autograder.suites.lock.polling import (
 from autograder.suites.lock.sweeps import sweep_cancellations
 from autograder.suites.support.fake_store import FakeStore, ThrottlingStore, all_late, no_faults
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.testing import Cluster, First, Message, cases, enforces, points
+from autograder.testing import Cluster, First, Message, cases, enforces, is_reply, points
 
 FAR_DELAY = 10.0  # seconds for which a waiter misses its polls
 RENEWAL_DELAYS = {
@@ -72,6 +72,18 @@ async def test_many_clients(cluster: Cluster) -> None:
     """When six clients release their leases in time, at most one holds the lease at a time."""
     holders = await start(cluster, ThrottlingStore(cluster), clients=6)
     await holders.all_visit("a", 0.5)
+    await _race_with_stale_read(holders)
+
+
+async def _race_with_stale_read(holders: Holders) -> None:
+    """Let one client take a free lease while the reply to another client's read is on its way."""
+    slow, fast = holders.clients[:2]
+    late = First(1, lambda message: is_reply(message) and message.dest == slow.member.id, (0.2,))
+    holders.allow_for(latency=0.2)
+    with holders.cluster.network.rule(late, what=f"a reply to {slow.id} is delayed by 0.2 s"):
+        visit = asyncio.create_task(holders.visit(slow, "b", 0.5))
+        await asyncio.sleep(0.05)
+        await holders.must_finish("b", (visit, holders.visit(fast, "b", 0.5)))
 
 
 @points(4)
