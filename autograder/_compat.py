@@ -577,7 +577,7 @@ NAMES: dict[str, str] = {
         Rate=autograder.cli.grade_class_output:_RateColumn ended_by_interrupt=_saving_on_interrupt
         others=autograder.cli.grade_class_output:_describe_other_records place_of=_open_grader
         progress_of=autograder.cli.grade_class_output:_progress_callback progress_on=show_progress
-        refuse_secret_among=check_secret_location refusing=reporting_errors show=print_summary
+        refusing=reporting_errors show=print_summary
         warnings=security_warnings write_some=_write_partial_tables""",
     "commands.handout": "fill=_write_directory",
     "commands.kv": "VERBS=_COMMANDS",
@@ -1734,7 +1734,6 @@ PARAMETERS: dict[str, str] = {
     "commands.grade_class:ended_by_interrupt": "leave=save_tables",
     "commands.grade_class:others": "sums=summary",
     "commands.grade_class:place_of": "terms=config",
-    "commands.grade_class:refuse_secret_among": "terms=config",
     "commands.grade_class:show": "sums=summary terms=config",
     "commands.grade_class:warnings": "terms=config",
     "commands.handout:fill": "folder=directory how=write",

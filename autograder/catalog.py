@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 REPOSITORY = Path(__file__).resolve().parents[1]
 SUITES = REPOSITORY / "autograder" / "suites"
 GIVEN = REPOSITORY / "labs"  # the provided files and the stubs
+DEFAULT_CAP = 80  # the `safety_cap` of a course that sets none
 NO_CAP = 100  # the `safety_cap` that limits no score
 # By lab, each former test name and the test that replaced it, or None if the test was removed.
 RENAMED_TESTS: dict[str, dict[str, str | None]] = {
@@ -71,7 +72,7 @@ class Lab:
     hidden_tests: str = ""
     own_layers: bool = False
     left_out: tuple[str, ...] = ()
-    safety_cap: float = NO_CAP
+    safety_cap: float = DEFAULT_CAP
     directory: str = ""
     modules: tuple[str, ...] = ()
     uses_errors_of: tuple[str, ...] = ()

@@ -18,6 +18,8 @@ pytest_plugins = ["tests.prerequisites", "tests.tiers", "tests.watchdog"]
 # Without COLUMNS, captured reports are not wrapped, so tests can search them for long phrases.
 os.environ.pop("COLUMNS", None)
 os.unsetenv("COLUMNS")  # readline sets it without updating `os.environ`
+# Grading would create a random secret. This one gives the public seeds, so that tests repeat.
+os.environ["AUTOGRADER_SECRET"] = "course"
 # Tests run pytest in students' directories, where these development plugins would double its startup time.
 os.environ.setdefault("PYTEST_ADDOPTS", "-p no:hypothesispytest -p no:anyio -p no:nbval")
 

@@ -14,7 +14,7 @@ import msgspec
 from autograder.catalog import LABS, Lab
 from autograder.checkers.labels import counted
 from autograder.cli.grade_class import (
-    check_secret_location,
+    class_secret,
     reporting_errors,
     sandbox_option,
     security_warnings,
@@ -91,6 +91,7 @@ def checkoff_command(
         else:
             assert directory is not None
             _echo(source)
+            config = class_secret(config, Path(settings.folder), directory, _echo)
             failed = _prepare_class(directory, lab, request, config, folder, jobs or default_jobs())
     sys.exit(_EXIT_FAILED if failed else 0)
 
@@ -148,7 +149,6 @@ def _prepare_class(
 ) -> bool:
     """Write the sheets, keys and score table of a class, and return whether any search failed."""
     students, skipped = list_students(submitted)
-    check_secret_location(submitted, config)
     if folder.resolve().is_relative_to(submitted.resolve()):
         raise CourseError(f"{folder} is inside the submissions directory. Choose another --output.")
     config = config.resolved()

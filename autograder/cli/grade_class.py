@@ -24,7 +24,6 @@ from autograder.cli.grade_class_output import (
 from autograder.cli.options import ASSIGNMENT, FOLDER, directory_option, settings_option
 from autograder.cli.runtime import InputError
 from autograder.cluster.runner.cpu_affinity import default_jobs
-from autograder.cluster.runner.secret import NO_SECRET
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.course.errors import CourseError
 from autograder.course.files import is_shared, portable_path
@@ -38,6 +37,7 @@ from autograder.course.runner.dask_workers import MAX_IN_FLIGHT, connect_to_work
 from autograder.course.runner.grade_one import grade_files
 from autograder.course.runner.result_store import ResultStore
 from autograder.course.settings.course_toml import CourseSettings, SettingsError, find_settings
+from autograder.course.settings.default_secret import DEFAULT_SECRET, with_secret
 from autograder.course.settings.grading_config import UNCONFINED, GradingConfig
 from autograder.course.submissions.students import Student, list_students
 from autograder.report.summary import confinement
@@ -120,20 +120,22 @@ def grade_class_command(
 
     with reporting_errors():
         settings, source = find_settings(course, [Path(os.path.abspath(submitted)).parent, Path()])
-        lab, policy = settings.assignment(name), load_policy(settings, name, results)
+        lab = settings.assignment(name)
+        load_policy(settings, name, results)  # rejects invalid check-off scores before grading
         config = settings.grading_config(lab).with_options(sandbox, unconfined, minimize)
         students, skipped = list_students(submitted)
-        check_secret_location(submitted, config)
+        file = course or Path(settings.folder, "course.toml")
+        home = file.parent if file.exists() else results.parent
+        print_lines(console, [source])
+        config = class_secret(config, home, submitted, lambda text: print_lines(console, [text]))
         with _open_grader(scheduler, config) as (config, grade, default_parallelism):
             store, jobs = ResultStore(results / name), jobs or default_parallelism
-            print_lines(console, [source])
             print_lines(console, [*security_warnings(config), *skipped], "yellow")
-            file = course or Path(settings.folder, "course.toml")
             recorded = portable_path(file, results.parent) if file.exists() else ""
             with store.locked():
                 arrivals = Arrivals(settings, lab, results, [submitted])
                 students = _record_batch(arrivals, students, console)
-                tables = Tables(students, lab, settings, store, policy, recorded)
+                tables = Tables(students, lab, settings, store, recorded)
                 save_tables = partial(_write_partial_tables, tables, console)
                 with (
                     _saving_on_interrupt(console, save_tables),
@@ -199,13 +201,15 @@ def reporting_errors() -> Iterator[None]:
         ) from None
 
 
-def check_secret_location(submitted: Path, config: GradingConfig) -> None:
-    """Raise `CourseError` if the secret file is inside the submissions directory."""
-    file = config.secret_path()
-    if file is not None and file.resolve().is_relative_to(submitted.resolve()):
-        raise CourseError(
-            f"The secret {file} is inside the submissions directory. Move it elsewhere."
-        )
+def class_secret(
+    config: GradingConfig, course: Path, submitted: Path, log: Callable[[str], None]
+) -> GradingConfig:
+    """Return options with a secret, or raise `CourseError` if it would be among the submissions."""
+    file = config.secret_path() or course / DEFAULT_SECRET
+    if file.resolve().is_relative_to(submitted.resolve()):
+        remedy = "Move it elsewhere" if file.exists() else "Run the command in another directory"
+        raise CourseError(f"The secret {file} is inside the submissions directory. {remedy}.")
+    return with_secret(config, course, log)
 
 
 @contextmanager
@@ -224,11 +228,6 @@ def security_warnings(config: GradingConfig) -> Iterator[str]:
     """Yield a warning for each setting that weakens the sandbox or the secret."""
     if config.sandbox == UNCONFINED:
         yield confinement(UNCONFINED)
-    if config.fingerprint() == NO_SECRET:
-        yield (
-            "There is no secret, so students can predict the seeds. "
-            "Create one with `autograder secret new FILE`."
-        )
     file = config.secret_path()
     if file and file.stat().st_mode & (0o007 if is_shared(file.parent) else 0o077):
         yield f"Other users can read the secret. Run: chmod 600 {file}"

@@ -108,7 +108,6 @@ def print_summary(
     if summary.absent:
         lines.append(f"No submission ({len(summary.absent)}): {', '.join(summary.absent)}")
     lines += _describe_grades(summary.ledger, config) if summary.ledger else ()
-    lines += summary.uncapped
     lines += _describe_other_records(summary)
     lines.append(f"Wrote {store.folder / CSV_FILE} and the reports in {store.folder / 'students'}.")
     if not can_write():
@@ -140,7 +139,7 @@ def _describe_grades(ledger: Ledger, config: GradingConfig) -> Iterator[str]:
     ]
     if adjusted:
         grades = line(", ".join(adjusted), MAX_SENTENCE)
-        yield f"course.toml adjusts final_points in {CSV_FILE}: {grades}"
+        yield f"Caps, penalties and adjustments change final_points in {CSV_FILE}: {grades}"
 
 
 def _describe_other_records(summary: ClassSummary) -> Iterator[str]:

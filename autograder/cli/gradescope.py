@@ -14,6 +14,7 @@ from autograder.course.errors import CourseError
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.gradescope.bundle import write_zip
 from autograder.course.settings.course_toml import SettingsError, find_settings
+from autograder.course.settings.default_secret import with_secret
 from autograder.sanitize import MAX_EVIDENCE, line
 
 _WHEN = {
@@ -55,19 +56,18 @@ def gradescope_command(name: str, file: Path, course: Path | None, unconfined: b
     with input_errors(CourseError, SettingsError, writing=file):
         settings, source = find_settings(course, [Path()])
         settings = msgspec.structs.replace(settings, unconfined=unconfined or settings.unconfined)
-        confidential = write_zip(settings.assignment(name), settings, file)
+        lab = settings.assignment(name)
+        click.echo(source)
+        config = with_secret(settings.grading_config(lab), Path(settings.folder), click.echo)
+        if config.secret_file:
+            named = str(config.secret_file.absolute())
+            settings = msgspec.structs.replace(settings, secret_file=named)
+        write_zip(lab, settings, file)
         policy = load_policy(settings, name, Path(settings.folder, "results"))
-    click.echo(source)
     click.echo(
         f"Students see test results, which include seeds, {_WHEN[settings.gradescope_visibility]} "
         f'(gradescope_visibility = "{settings.gradescope_visibility}").'
     )
     for note in _policy_notes(policy) if policy else ():
         click.echo(line(note, MAX_EVIDENCE))
-    if confidential:
-        click.echo(f"{file} contains the course secret. Upload it only to Gradescope.")
-    else:
-        click.echo(
-            f"{file} contains no secret, so students can predict the seeds. "
-            "Create one with `autograder secret new FILE`."
-        )
+    click.echo(f"{file} contains the course secret. Upload it only to Gradescope.")

@@ -12,7 +12,7 @@ from typing import Annotated, NamedTuple
 
 import msgspec
 
-from autograder.catalog import NO_CAP, Lab
+from autograder.catalog import DEFAULT_CAP, NO_CAP, Lab
 from autograder.grading.instructor_tests import STUDENT_DIR
 from autograder.grading.locations import is_own
 from autograder.verdict import LabVerdict
@@ -39,7 +39,7 @@ class AssignmentPoints(msgspec.Struct, frozen=True):
     points: dict[str, int]
     hidden_points: int = 0
     optional: dict[str, bool] = {}
-    safety_cap: Annotated[float, msgspec.Meta(ge=0, le=NO_CAP)] = NO_CAP
+    safety_cap: Annotated[float, msgspec.Meta(ge=0, le=NO_CAP)] = DEFAULT_CAP
 
 
 class CoursePoints(msgspec.Struct, frozen=True):
@@ -119,7 +119,7 @@ def cap_points(points: float, max_points: float, cap: float) -> float:
 
 
 def with_cap(lab: LabVerdict, cap: float) -> LabVerdict:
-    """Return the verdicts of a whole assignment with the effect of a course's safety cap."""
+    """Return the verdicts of a whole assignment with the effect of the safety cap."""
     capped = cap_points(lab.points, lab.max_points, cap if lab.broken_guarantees else NO_CAP)
     return msgspec.structs.replace(lab, capped_points=capped if capped < lab.points else None)
 

@@ -15,11 +15,12 @@ import msgspec
 import pytest
 
 from autograder.catalog import LABS, REPOSITORY
-from autograder.cluster.runner.secret import FILE_VARIABLE, VARIABLE
+from autograder.cluster.runner.secret import FILE_VARIABLE, PUBLIC, VARIABLE
 from autograder.course.runner import grader_process
 from autograder.course.runner.grade_one import GradingResult, GradingStatus, build_partial_grade
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
+from autograder.failure import Failure, Kind
 from autograder.verdict import Grade, LabVerdict, Provenance, TestVerdict, Verdict
 from tests.course.fork_server import run_python
 from tests.helpers import STARTUP
@@ -40,9 +41,8 @@ def submit(submitted: Path, student: str | bytes, text: str, lab: str = "lock/lo
 
 
 def environment(**more: str) -> dict[str, str]:
-    """Return this process's environment without any course secret."""
-    secrets = (VARIABLE, FILE_VARIABLE)
-    return {k: v for k, v in os.environ.items() if k not in secrets} | more
+    """Return this process's environment with the public seeds in place of any course secret."""
+    return {k: v for k, v in os.environ.items() if k != FILE_VARIABLE} | {VARIABLE: PUBLIC} | more
 
 
 def use_tiny_lock_suite(patch: pytest.MonkeyPatch, *real_tests: str) -> None:
@@ -81,6 +81,7 @@ def make_grade(*verdicts: Verdict, secret: str = "public") -> Grade:
             points=test.max_points if verdict is Verdict.PASS else 0,
             evidence="" if verdict is Verdict.PASS else "two holders",
             command="" if verdict is Verdict.PASS else f"pytest labs/lock::{test.name} --seed 7",
+            failure=Failure(Kind.PROGRESS) if verdict is Verdict.FAIL else None,
         )
         for test, verdict in zip(
             build_partial_grade(LOCK, {}).labs[0].tests,

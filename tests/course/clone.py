@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from autograder.catalog import REPOSITORY
+from autograder.cluster.runner.secret import PUBLIC
 from tests.course.fork_server import run_python
 from tests.course.sample_class import submit
 from tests.helpers import STARTUP, write_root
@@ -104,6 +105,7 @@ class Clone:
             **places,
             "HOME": str(self.home),
             "PYTHONWARNINGS": "ignore",
+            "AUTOGRADER_SECRET": PUBLIC,
         } | self.variables
         paths = filter(None, [variables.get("PYTHONPATH"), str(STARTUP)])
         return variables | {"PYTHONPATH": os.pathsep.join(paths)}

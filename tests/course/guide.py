@@ -23,7 +23,6 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import REPOSITORY
-from autograder.cluster.runner.secret import fingerprint
 from autograder.cluster.sandbox import SANDBOX_LEVELS
 from autograder.report.summary import confinement
 from tests.course.classes import PRELOAD, environment
@@ -74,17 +73,16 @@ class _Reader:
         self.results.append(Result(command, result.returncode, result.stdout, ""))
         output = PROGRESS.sub("", result.stdout).replace(f"{self.directory}/", "")
         output = re.sub(r"\d+ files for", "… files for", output)  # any new module would change it
-        if command.startswith("autograder secret new"):
-            file = self.directory / command.split()[-1]
-            output = output.replace(fingerprint(file.read_text().strip()), fingerprint(SECRET))
-            file.write_text(f"{SECRET}\n")
         for level in SANDBOX_LEVELS:  # it depends on the machine
             output = output.replace(confinement(level), confinement("namespaces"))
         return "".join(f"{line.rstrip()}\n" for line in output.splitlines())
 
 
 def _run(command: str, directory: Path) -> Result:
-    words, env = shlex.split(command), environment(COLUMNS="80")
+    words, env = (
+        shlex.split(command),
+        environment(COLUMNS="80", AUTOGRADER_SECRET="", FIXED_SECRET=SECRET),
+    )
     if preload := PRELOADS.get(words[0]):
         return run_python(preload, ["-m", *words], directory, env, merge_output=True)
     return subprocess.run(

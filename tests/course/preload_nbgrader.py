@@ -12,6 +12,7 @@ from sqlalchemy.orm import configure_mappers
 warnings.simplefilter("ignore")
 for name in ("nbgrader.apps", "sqlalchemy.dialects.sqlite", "pytest", "click", "rich.console"):
     import_module(name)
+import_module("tests.course.fixed_secret")
 configure_mappers()
 
 # For each new gradebook, nbgrader would get this from another process, which imports nbgrader again.

@@ -22,7 +22,6 @@ from tests.course.classes import SOLVED, autograder, environment, submit
 pytestmark = pytest.mark.usefixtures("short_lock_suite")
 
 SEEDS = "seeds = 1\n"
-NO_SECRET = "There is no secret"
 
 
 @pytest.fixture
@@ -73,7 +72,6 @@ def test_mixed_class_gets_the_right_points(submitted: Path) -> None:
     for name in ("cyd", "dan"):
         assert f"no readable code in lock.py. Put the code into {submitted / name}" in done.stdout
     assert "No submission (1): =eve⏎\n" in done.stdout
-    assert NO_SECRET in done.stdout
     assert "confined by" in done.stdout
     exported = json.loads((submitted.parent / "results" / "lock" / "class.json").read_text())
     assert [entry["student"] for entry in exported["students"]][1:] == ["ada", "bob", "cyd", "dan"]
@@ -197,7 +195,7 @@ def test_secret_must_be_outside_the_submissions_and_is_fingerprinted(submitted: 
     (submitted.parent / "course.toml").write_text('secret_file = "secret"')
     done = autograder(*command(submitted))
     assert done.returncode == 1
-    assert NO_SECRET not in done.stdout
+    assert "Created" not in done.stdout
     assert "chmod" not in done.stdout
     assert rows(submitted)["ada"]["secret"] == fingerprint
     (submitted.parent / "secret").chmod(0o644)
@@ -210,7 +208,7 @@ def test_secret_from_the_environment_is_used_but_not_stored(submitted: Path) -> 
     (submitted / "ada").mkdir()
     done = autograder(*command(submitted), env=environment(**{VARIABLE: "mellon"}))
     assert done.returncode == 1
-    assert NO_SECRET not in done.stdout
+    assert "Created" not in done.stdout
     results = submitted.parent / "results"
     with zipfile.ZipFile(results / "lock" / "class.xlsx") as workbook:
         workbook.extractall(results)

@@ -344,9 +344,9 @@ def test_weights_are_applied() -> None:
     assert build_results(result(), settings, "uid", 1.5).tests[0].score == 7
 
 
-def test_zip_without_a_secret_prints_a_warning(tmp_path: Path) -> None:
-    done = autograder("gradescope", "kv", "--out", tmp_path / "kv.zip")
+def test_zip_of_a_course_without_a_secret_gets_a_new_one(tmp_path: Path) -> None:
+    env = environment(AUTOGRADER_SECRET="")
+    done = autograder("gradescope", "kv", "--out", "kv.zip", env=env, cwd=tmp_path)
     assert done.returncode == 0
-    assert "contains no secret" in done.stdout
     with zipfile.ZipFile(tmp_path / "kv.zip") as opened:
-        assert "secret" not in opened.namelist()
+        assert opened.read("secret") == (tmp_path / "secret-of-course").read_bytes()

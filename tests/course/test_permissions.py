@@ -10,7 +10,7 @@ from autograder.catalog import LABS
 from autograder.course.errors import CourseError
 from autograder.course.files import write_json
 from autograder.course.grades.ledger import read_ledger
-from autograder.course.grades.penalty_source import penalties_are_ours
+from autograder.course.grades.penalty_source import read_penalty_source
 from autograder.course.grades.verdicts import read_rows
 from autograder.course.runner.result_store import ResultStore, StoredStudent
 from autograder.course.submissions.receipts import read_receipt
@@ -31,7 +31,7 @@ def test_only_a_shared_directory_gives_the_group_access(directory, file, tmp_pat
     [
         read_ledger,
         read_rows,
-        penalties_are_ours,
+        read_penalty_source,
         lambda directory: read_receipt(directory, LABS["lock"]),
         lambda directory: ResultStore(directory).read(StoredStudent("ada")),
     ],

@@ -104,6 +104,10 @@ def test_labs_and_milestones_inherit_or_override_the_cap():
 @pytest.mark.parametrize(
     ("text", "failure", "tests", "grade"),
     [
+        ("", UNSAFE, 80, 80),
+        ("safety_cap = 100", UNSAFE, EARNED, EARNED),
+        ("labs.lock.safety_cap = 100", UNSAFE, EARNED, EARNED),
+        (LATE, UNSAFE, 80, 72),
         (CAP, UNSAFE, 70, 70),
         ("safety_cap = 0", UNSAFE, 0, 0),
         ("safety_cap = 99.5", UNSAFE, EARNED, EARNED),
@@ -127,7 +131,7 @@ def test_routes_agree(failures, text, failure, tests, grade):
 
 
 def test_changing_the_cap_reruns_nothing():
-    for text, grade in ("", EARNED), (CAP, 70), ("safety_cap = 50", 50), ("", EARNED):
+    for text, grade in ("", 80), (CAP, 70), ("safety_cap = 100", EARNED), ("", 80):
         configure(text)
         assert not marks()[0]
         assert graded() == str(grade)
@@ -198,17 +202,10 @@ def test_notebook_caps_only_the_whole_assignment():
     assert f"70 of 100 points ({EARNED} before" in replace(part, is_whole=True).summary()
 
 
-@pytest.mark.parametrize(
-    ("text", "failure", "count"),
-    [
-        ("", UNSAFE, 1),
-        (CAP, UNSAFE, 0),
-        ("", Failure(Kind.PROGRESS), 0),
-        (f"labs.lock.weights.{FAILED.name} = 50", UNSAFE, 0),
-    ],
-)
-def test_without_a_cap_the_summary_counts_unsafe_high_scores(text, failure, count, failures):
-    configure(text)
-    failures[:] = [failure]
-    summary = " ".join(run("grade-class submitted --lab lock").output.split())
-    assert summary.count("1 submission broke a safety guarantee but scored above 90%") == count
+def test_the_default_cap_needs_no_settings_and_is_explained():
+    run("grade-class submitted --lab lock")
+    (row,) = json.loads(Path("results/lock/class.json").read_text())["students"]
+    assert row["final_points"] == 80
+    assert "Safety cap of 80%" in Path("results/lock/students/alee.html").read_text()
+    shutil.rmtree("results/lock/students")  # the table alone gives the same grade
+    assert marks()[0] == "80"

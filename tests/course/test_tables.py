@@ -69,7 +69,7 @@ def test_workbook_matches_the_csv_and_has_no_formulas(tmp_path: Path) -> None:
     assert [cell.value for cell in header] == list(rows[0])
     assert sorted(row[0].value for row in found) == sorted(names)
     for row, same in zip(found, rows, strict=True):
-        points, max_points = row[1:3]
+        points, max_points = (row[list(same).index(name)] for name in ("points", "max_points"))
         assert (points.value, max_points.value) == (int(same["points"]), int(same["max_points"]))
         assert "f" not in {cell.data_type for cell in row}  # a formula
 

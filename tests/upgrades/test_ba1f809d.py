@@ -25,7 +25,7 @@ from autograder.course.errors import CourseError
 from autograder.course.grades.final_grades import final_grades, find_database
 from autograder.course.grades.last_seen import read_last_seen
 from autograder.course.grades.ledger import read_ledger
-from autograder.course.grades.penalty_source import penalties_are_ours
+from autograder.course.grades.penalty_source import read_penalty_source
 from autograder.course.runner.result_store import decode_record
 from autograder.course.submissions.import_log import read_log
 from autograder.course.submissions.receipts import read_receipt
@@ -72,7 +72,7 @@ def test_ledgers_and_verdicts_with_failures_are_read_whole(data: Path) -> None:
 
 def test_the_source_of_penalties_is_known_without_the_ledger(data: Path) -> None:
     (data / VERDICTS / "policy.json").unlink()
-    assert penalties_are_ours(data / VERDICTS)
+    assert read_penalty_source(data / VERDICTS).from_course_toml
 
 
 def test_the_manifest_of_an_added_lab_is_read_whole(data: Path) -> None:

@@ -74,8 +74,12 @@ def new_secret(file: Path) -> str:
     """
     secret = secrets.token_hex(BITS // 8)
     descriptor = os.open(file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-    with open(descriptor, "w", encoding="utf-8") as opened:
-        opened.write(f"{secret}\n")
-        opened.flush()
-        flush(opened.fileno())
+    try:
+        with open(descriptor, "w", encoding="utf-8") as opened:
+            opened.write(f"{secret}\n")
+            opened.flush()
+            flush(opened.fileno())
+    except BaseException:
+        file.unlink()  # an empty file would keep the next attempt from creating the secret
+        raise
     return fingerprint(secret)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import LABS, Lab
+from autograder.catalog import DEFAULT_CAP, LABS, Lab
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.grading.course_points import POINTS_FILE, AssignmentPoints, CoursePoints
 from autograder.grading.instructor_tests import STUDENT_DIR, read_sources
@@ -26,7 +26,7 @@ def student_files(settings: CourseSettings, lab: Lab) -> dict[Path, bytes]:
     own = settings.assignment(lab.assignment)
     changes = settings.of(lab.name)
     has_other_tests = own.hidden_tests or own != LABS[lab.name]
-    if not (changes.weights or changes.left_out or changes.has_cap or has_other_tests):
+    if not (changes.weights or changes.left_out or changes.cap() != DEFAULT_CAP or has_other_tests):
         return {}
     names = [] if lab.milestone else [f"{lab.name}-{name}" for name in own.milestones]
     assignments: Sequence[Lab] = [own, *map(settings.assignment, names)]

@@ -27,7 +27,7 @@ from autograder.course.grades.nbgrader_scores import (
     read_class_list,
     read_scores,
 )
-from autograder.course.grades.penalty_source import penalties_are_ours
+from autograder.course.grades.penalty_source import read_penalty_source
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.review import review_rows
 from autograder.course.grades.term import Term
@@ -107,7 +107,12 @@ def current_grades(term: Term, class_list: Sequence[str] = ()) -> Ledger:
         if (tests := old.origins.get(name, Origin()).test_points) is not None:
             safety = safety._replace(points=tests)
         recomputed = term.arrivals.policy.apply(
-            name, was.earned, was.max_points, ledger.times[name], safety=safety
+            name,
+            was.earned,
+            was.max_points,
+            ledger.times[name],
+            safety=safety,
+            nbgrader_penalty=term.penalty_after_cap(name),
         )
         return bool(term.scores) and recomputed.points == was.points
 
@@ -196,9 +201,7 @@ def _entries(
     term = replace(term, arrivals=replace(term.arrivals, statuses=statuses))
     ledger = current_grades(term, class_list)
     for name, grade in ledger.statements.items():
-        score = term.scores.students.get(name, Score()) if term.scores else Score()
-        if ledger.has_policy or term.has_our_penalties:
-            score = replace(score, penalty=0)
+        score = term.score(name)
         is_absent = term.lab.assignment not in ledger.times.get(name, {})
         notes, leftovers = [], ""
         if (
@@ -211,8 +214,9 @@ def _entries(
                 stem = term.directory / "students" / file_name(os.fsencode(name))
                 leftovers = f"{stem}.json and .html"
         if score.adjustments:
-            total = f"{score.final:g} of {grade.max_points:g} points"
-            notes.append(f"{total}: {score.tests:g} from tests, {score.adjustments}")
+            capped = replace(score, tests=score.tests - term.safety(name).deduction)
+            total = f"{capped.final:g} of {grade.max_points:g} points"
+            notes.append(f"{total}: {capped.tests:g} from tests, {score.adjustments}")
         if score.stale_cells:
             notes.append("graded again since its manual points were given")
         pending, note = " Also, ".join(grade.holds()), "; ".join(notes)
@@ -226,7 +230,7 @@ def _entries(
             score.stale_cells > 0,
             is_absent,
             leftovers,
-            tuple(() if pending else review_rows(term, name, grade, ledger.times[name], score)),
+            tuple(() if pending else review_rows(term, name, grade, ledger.times[name])),
             tuple(grade.holds()),
         )
 
@@ -276,11 +280,14 @@ def _agree(row: Points, score: Score, max_tests: float) -> bool:
 
 def adjusted_students(lab: Lab, results: Path) -> int:
     """Count the students with manual points, extra credit or a late penalty in nbgrader."""
-    database = find_database(results)
+    if (database := find_database(results)) is None:
+        return 0
     try:
-        scores = read_scores(database, lab.assignment).students if database else {}
-        if database and penalties_are_ours(database.parent / VERDICTS / lab.assignment):
-            scores = {name: replace(score, penalty=0) for name, score in scores.items()}
+        scores = read_scores(database, lab.assignment).students
+        source = read_penalty_source(database.parent / VERDICTS / lab.assignment)
     except CourseError:  # `marks` reports it, where it matters
         return 0
-    return sum(bool(score.adjustments) for score in scores.values())
+    return sum(
+        bool(replace(score, penalty=source.late_penalty(name, score.penalty)).adjustments)
+        for name, score in scores.items()
+    )

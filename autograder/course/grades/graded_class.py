@@ -88,7 +88,7 @@ class GradedClass:
     ) -> bool:
         page = self.page(owner, record).read_text("utf-8").rstrip()
         settings, has_policy = term.arrivals.settings, term.arrivals.policy.rules.has_policy
-        explanation = grade.sentences() if has_policy else []
+        explanation = grade.explanation(has_policy)
         is_unstamped = STAMP_START not in page and page.endswith("</html>")
         if self.source == NBGRADER:
             directory = self.course / VERDICTS.parent / record.student / self.name

@@ -26,7 +26,7 @@ class Ledger(msgspec.Struct):
         warnings: Problems with the settings that concern no graded student.
         origins: The inputs of each student's points, which explain a later change.
         batches: The directory in which each student's submission was found.
-        has_policy: Whether the assignment had a safety cap, a deadline, a check-off or adjustments.
+        has_policy: Whether the course had set a safety cap, a deadline, a check-off or adjustments.
         settings: The path of the settings file, or "".
         suite: The version of the suite that wrote the tables.
         zeros: For each final zero, the time up to which the student's uploads were known.

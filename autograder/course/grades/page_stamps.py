@@ -63,6 +63,6 @@ def nbgrader_stamp(
 
 
 def _stamp(source: Path, grade: Statement, has_policy: bool, points: object) -> str:
-    shown = grade.sentences() if has_policy else f"{grade.points:g} of {grade.max_points:g}"
+    shown = grade.explanation(has_policy) or f"{grade.points:g} of {grade.max_points:g}"
     inputs = {"source": source.read_bytes(), "grade": json.dumps([shown, points]).encode()}
     return f"{STAMP_START}{hash_files(inputs)} -->"

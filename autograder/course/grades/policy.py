@@ -115,6 +115,10 @@ class Statement(msgspec.Struct, frozen=True):
             *(f"Your instructor must still review this: {reason}." for reason in self.pending),
         ]
 
+    def explanation(self, has_policy: bool) -> list[str]:
+        """Return the `sentences` for a report, or none if no rule could affect the tests' points."""
+        return self.sentences() if has_policy or self.steps else []
+
 
 class _Timing(NamedTuple):
     """One possible time of a submission, and one possible deadline with its free grace hours."""
@@ -207,14 +211,19 @@ class Policy:
         holds: Sequence[Hold] = (),
         now: datetime | None = None,
         safety: Safety = SAFE,
+        nbgrader_penalty: float = 0,
     ) -> Statement:
         """Return the grade of a student who earned some points and submitted at `times`.
 
         `holds` are the doubts about the points. All uploads until `now` are known. A zero is held
-        if work could have arrived after that without a penalty.
+        if work could have arrived after that without a penalty. `nbgrader_penalty` is a late penalty
+        that nbgrader has assigned, in place of one from these rules.
         """
         rules, pending = self.rules, list(holds)
-        points, steps = safety.limit(earned, rules.safety_cap)
+        points, steps = safety.limit(earned)
+        if nbgrader_penalty:
+            steps.append(f"Late penalty: {nbgrader_penalty:g} points were deducted.")
+            points -= nbgrader_penalty
         has_submitted = self.assignment in times
         if rules.due and has_submitted:
             points -= self._late_deduction(student, points, times, steps, pending)
@@ -235,7 +244,7 @@ class Policy:
         if adjustment := rules.adjustments.get(student):
             steps.append(f"Adjustment of {adjustment.points:+g} points: {adjustment.reason}")
             points += adjustment.points
-        points = round(max(0.0, points), 2) if rules.has_policy else earned
+        points = round(max(0.0, points), 2) if rules.has_policy or steps else earned
         return Statement.held_for(pending, earned, points, max_points, steps)
 
     def late_penalty(self, student: str, points: float, times: Times) -> float:

@@ -18,10 +18,9 @@ from autograder.course.submissions.receipts import Times
 from autograder.course.submissions.timestamps import TIMESTAMP, timestamp_text
 
 
-def review_rows(
-    term: Term, student: str, grade: Statement, times: Times, score: Score
-) -> Iterator[ReviewRow]:
-    """Yield the rows for one grade. `score` has the points that were entered in nbgrader."""
+def review_rows(term: Term, student: str, grade: Statement, times: Times) -> Iterator[ReviewRow]:
+    """Yield the rows for one grade."""
+    score = term.score(student)
     policy, rules = term.arrivals.policy, term.arrivals.policy.rules
     if extension := rules.extensions.get(student):
         yield ReviewRow("extension", "", _shown(term, extension, "until"), "your entry")
@@ -42,9 +41,10 @@ def _submission_rows(
     term: Term, student: str, grade: Statement, times: Times, score: Score
 ) -> Iterator[ReviewRow]:
     policy, arrival = term.arrivals.policy, _time_and_source(term, student, times)
-    capped, _ = term.safety(student).limit(grade.earned, policy.rules.safety_cap)
+    capped, _ = term.safety(student).limit(grade.earned)
     if capped != grade.earned:
-        yield ReviewRow("safety cap", f"{capped - grade.earned:g}", "", "course.toml")
+        broken = " and ".join(term.safety(student).broken or ())
+        yield ReviewRow("safety cap", f"{capped - grade.earned:g}", "", f"breaks {broken}")
     if penalty := score.penalty or policy.late_penalty(student, capped, times):
         yield ReviewRow("late penalty", f"{-penalty:g}", *arrival)
     elif not grade.earned:

@@ -2,45 +2,45 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple
 
-from autograder.checkers.labels import counted
+from autograder.catalog import NO_CAP
 from autograder.grading.course_points import cap_points
-
-_HIGH_SCORE = 90  # percent
 
 
 class Safety(NamedTuple):
-    """The tests' part of a score, and the guarantees that they found broken, or None if unknown."""
+    """The tests' part of a score, and the facts that decide whether it is capped.
+
+    Attributes:
+        broken: The guarantees that the tests found broken, or None if that is unknown.
+        cap: The highest percentage of `max_points` that an unsafe solution can get.
+    """
 
     points: float = 0
     max_points: float = 0
     broken: Sequence[str] | None = ()
+    cap: float = NO_CAP
 
-    def excess(self, cap: float) -> float:
-        """Return the points above a cap, which is a percentage."""
-        return self.points - cap_points(self.points, self.max_points, cap)
+    @property
+    def excess(self) -> float:
+        """The points above the cap."""
+        return self.points - cap_points(self.points, self.max_points, self.cap)
 
-    def limit(self, earned: float, cap: float) -> tuple[float, list[str]]:
+    @property
+    def deduction(self) -> float:
+        """The points that the cap removes."""
+        return self.excess if self.broken else 0
+
+    def limit(self, earned: float) -> tuple[float, list[str]]:
         """Return a score that includes the tests' points after the cap, and the explanation."""
-        if not (self.broken and (excess := self.excess(cap))):
+        if not (self.broken and self.excess):
             return earned, []
         step = (
-            f"Safety cap of {cap:g}%: the tests count for {self.points - excess:g} points instead "
-            f"of {self.points:g}, because your solution breaks {' and '.join(self.broken)}."
+            f"Safety cap of {self.cap:g}%: the tests count for {self.points - self.excess:g} points "
+            f"instead of {self.points:g}, because your solution breaks {' and '.join(self.broken)}."
         )
-        return round(earned - excess, 2), [step]
+        return round(earned - self.excess, 2), [step]
 
 
 SAFE = Safety()
-
-
-def describe_uncapped(scores: Iterable[Safety]) -> list[str]:
-    """Return a notice if, without a cap, any unsafe solutions score as well as a harmless slip."""
-    count = sum(bool(each.broken and each.excess(_HIGH_SCORE)) for each in scores)
-    notice = (
-        f"{counted(count, 'submission')} broke a safety guarantee but scored above {_HIGH_SCORE}%. "
-        "To limit such scores, set safety_cap in course.toml."
-    )
-    return [notice] if count else []

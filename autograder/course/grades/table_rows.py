@@ -54,7 +54,7 @@ class Row(_LastColumns, frozen=True):
 
 
 class PolicyRow(Row, frozen=True):
-    """The row for an assignment with a safety cap, a deadline, a check-off or adjustments."""
+    """A row with the grade after the safety cap, the late penalty, the check-off and adjustments."""
 
     final_points: float
     explanation: list[str]
@@ -95,23 +95,22 @@ def build_row(record: Record, grade: Grade) -> Row:
     )
 
 
-def header_row(tests: Sequence[str], has_policy: bool = False) -> list[str]:
+def header_row(tests: Sequence[str]) -> list[str]:
     """Return the column names: the fields of a row, with one column per test."""
-    return [*_first_columns(has_policy), *tests, *_LastColumns.__struct_fields__]
+    return [*_first_columns(), *tests, *_LastColumns.__struct_fields__]
 
 
-def _first_columns(has_policy: bool) -> list[str]:
+def _first_columns() -> list[str]:
     fields = Row.__struct_fields__
     names = list(fields[: fields.index("tests")])
-    if has_policy:  # next to the name, because the final grade is the column that people look for
-        names[1:1] = [name for name in PolicyRow.__struct_fields__ if name not in fields]
+    # Next to the name, because the final grade is the column that people look for.
+    names[1:1] = [name for name in PolicyRow.__struct_fields__ if name not in fields]
     return names
 
 
-def row_cells(row: Row) -> list[str | float]:
+def row_cells(row: PolicyRow) -> list[str | float]:
     """Return a row's cells. An undecided test has "?" instead of points."""
-    names = _first_columns(isinstance(row, PolicyRow))
-    fields = [_cell_value(getattr(row, name)) for name in names]
+    fields = [_cell_value(getattr(row, name)) for name in _first_columns()]
     fields += ["?" if t.verdict is Verdict.UNKNOWN else t.points for t in row.tests]
     broken = row.broken_guarantees
     return [*fields, "?" if broken is None else _cell_value("; ".join(broken))]

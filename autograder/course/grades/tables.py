@@ -19,7 +19,6 @@ from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.grade_migration import newer_tests, update_to_current_suite
 from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.page_stamps import class_stamp
-from autograder.course.grades.policy import Policy
 from autograder.course.grades.table_rows import (
     Row,
     build_row,
@@ -64,7 +63,6 @@ class ClassSummary:
     damaged: list[str] = field(default_factory=list)  # unreadable records from earlier runs
     ledger: Ledger | None = None  # the grades
     changes: list[str] = field(default_factory=list)  # since the tables were last written
-    uncapped: list[str] = field(default_factory=list)  # a notice about unsafe solutions' scores
     only_enrolled: int = 0  # students without a directory, who do not affect the exit code
 
     def add(self, row: Row) -> None:
@@ -95,7 +93,6 @@ class Tables:
     lab: Lab
     settings: CourseSettings
     store: ResultStore
-    policy: Policy | None = None
     settings_file: str = ""  # recorded, so that later commands read the same file
 
     def write(self) -> ClassSummary:
@@ -107,8 +104,7 @@ class Tables:
         ledger = term.grades()
         ledger.settings, ledger.suite = self.settings_file, suite_version()
         summary = ClassSummary(ledger=ledger, changes=[*ledger.changes(term.reported).values()])
-        summary.uncapped = term.uncapped()
-        header = header_row(included_tests(self.settings, self.lab), self.policy is not None)
+        header = header_row(included_tests(self.settings, self.lab))
         with (
             atomic_write(folder / CSV_FILE) as csv_file,
             atomic_write(folder / JSON_FILE) as json_file,
@@ -125,11 +121,10 @@ class Tables:
                     continue
                 remarks = [f"Milestone: {self.lab.assignment}."] if self.lab.milestone else []
                 statement = ledger.statements[row.student]
-                if self.policy:
-                    row = with_statement(row, statement)
-                    remarks += statement.sentences()
-                    capped = with_cap(grade.labs[0], self.policy.rules.safety_cap)
-                    grade = msgspec.structs.replace(grade, labs=[capped])
+                row = with_statement(row, statement)
+                remarks += statement.explanation(ledger.has_policy)
+                capped = with_cap(grade.labs[0], term.safety(row.student).cap)
+                grade = msgspec.structs.replace(grade, labs=[capped])
                 cells = row_cells(row)
                 sheet.writerow([escape_cell(str(value)) for value in cells])
                 add_row(cells)
@@ -139,7 +134,7 @@ class Tables:
                 stamp = class_stamp(
                     self.store.file(student),
                     statement,
-                    bool(self.policy),
+                    ledger.has_policy,
                     self.settings.of(self.lab.name),
                 )
                 _write_page(self.store.page(student), record, grade, diagrams, remarks, stamp)

@@ -8,21 +8,21 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cached_property
 from pathlib import Path
 
-from autograder.catalog import NO_CAP, Lab
+from autograder.catalog import Lab
 from autograder.checkers.labels import counted
 from autograder.course.files import EMPTY_SUBMISSION_HASH, hash_files, portable_path
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, last_reported
 from autograder.course.grades.nbgrader_scores import Score, Scores
-from autograder.course.grades.penalty_source import penalties_are_ours
+from autograder.course.grades.penalty_source import PenaltySource, read_penalty_source
 from autograder.course.grades.policy import Hold, Statement, collect_again
 from autograder.course.grades.remedies import Remedies
-from autograder.course.grades.safety_cap import SAFE, Safety, describe_uncapped
+from autograder.course.grades.safety_cap import SAFE, Safety
 from autograder.course.grades.verdicts import Origin, Points, read_points
 from autograder.course.lms import report
 from autograder.course.lms.gradebook import FinalGrade, held_back
@@ -66,9 +66,8 @@ class Term:
         return last_reported(self.directory)
 
     @cached_property
-    def has_our_penalties(self) -> bool:
-        """Whether the late penalties in `scores` are the effect of an earlier `course.toml`."""
-        return penalties_are_ours(self.directory)
+    def _penalty_source(self) -> PenaltySource:
+        return read_penalty_source(self.directory)
 
     @cached_property
     def remedies(self) -> Remedies:
@@ -107,7 +106,7 @@ class Term:
             elif policy.assignment in times:
                 ledger.batches[name] = portable_path(self._last_batch(name), self.arrivals.course)
             if points := self.points.get(name):
-                ledger.origins[name] = _origin(points, self._score(name))
+                ledger.origins[name] = _origin(points, self._score(name), self._default_cap(name))
         ledger.warnings = policy.warnings(ledger.statements)
         return ledger
 
@@ -115,7 +114,7 @@ class Term:
         """Derive one student's grade. A submission without a verdict has `max_points` of 0."""
         points, score = self.points.get(name), self._score(name)
         if self.scores and (score or name not in self.arrivals.located):
-            earned, most = self._earned(score or Score()), self.scores.max_points
+            earned, most = self._earned(name), self.scores.max_points
         elif points and not self.scores:
             earned, most = points.points, points.max_points
         elif name not in self.arrivals.located and (doubts := self.arrivals.doubts.holds(name)):
@@ -137,7 +136,22 @@ class Term:
         if 0 < earned < most and not holds:
             holds += self._unfinished_work(name, times)
         known_until = None if earned else self.known_until(name)
-        return policy.apply(name, earned, most, times, holds, known_until, self.safety(name))
+        safety, penalty = self.safety(name), self.penalty_after_cap(name)
+        return policy.apply(name, earned, most, times, holds, known_until, safety, penalty)
+
+    def score(self, name: str) -> Score:
+        """Return a student's score in nbgrader, with only nbgrader's own part of the penalty."""
+        if (score := self._score(name)) is None:
+            return Score()
+        is_capped = bool(self.safety(name).deduction)
+        own = self._penalty_source.late_penalty(name, score.penalty, is_capped)
+        return replace(score, penalty=own)
+
+    def penalty_after_cap(self, name: str) -> float:
+        """Return nbgrader's late penalty if the safety cap applies, which must be deducted first."""
+        if self.arrivals.policy.rules.depends_on_student or not self.safety(name).deduction:
+            return 0
+        return self.score(name).penalty
 
     def safety(self, name: str) -> Safety:
         """Return the inputs of the safety cap. A manual score in a test's cell is subject to it."""
@@ -149,23 +163,24 @@ class Term:
             earned, most, overrides = points.points, points.max_points, 0
         else:
             return SAFE
-        return Safety(round(earned + overrides, 6), most, broken if earned < most else ())
-
-    def uncapped(self) -> list[str]:
-        """Return a notice if the lab has no safety cap, and unsafe solutions have high scores."""
-        if self.arrivals.policy.rules.safety_cap != NO_CAP:
-            return []
-        return describe_uncapped(map(self.safety, self.points))
+        cap = self.arrivals.policy.rules.cap(self._default_cap(name))
+        return Safety(round(earned + overrides, 6), most, broken if earned < most else (), cap)
 
     def missing_files(self, name: str) -> Sequence[str]:
         """Return the lab's files that a student did not submit, and that were graded as stubs."""
         found = self.arrivals.located.get(name)
         return collect(found.directory, self.lab).missing if found else ()
 
+    def _default_cap(self, name: str) -> float:
+        """Return the default safety cap of the release that graded a student."""
+        if (points := self.points.get(name)) and points.default_cap is not None:
+            return points.default_cap
+        return self.reported.origins.get(name, Origin()).default_cap
+
     def _unknown_safety(self, name: str) -> Iterator[Hold]:
         """Yield a hold if the grade depends on the kind of a failure that has no record."""
         safety = self.safety(name)
-        if safety.broken is None and safety.excess(self.arrivals.policy.rules.safety_cap):
+        if safety.broken is None and safety.excess:
             yield Hold(
                 "the stored results do not show whether the safety cap applies",
                 self.remedies.regrade(name, retry_undecided=not self.points.get(name)),
@@ -280,8 +295,8 @@ class Term:
         if self.scores and score:
             if points and not self.scores.matches(score, points.points, points.max_points):
                 yield Hold("the tests' points have changed since grading", run)
-            is_applied = self.is_grading or self.has_our_penalties
-            if score.penalty and self.arrivals.policy.rules.has_policy and not is_applied:
+            has_rules = self.arrivals.policy.rules.depends_on_student
+            if has_rules and not self.is_grading and self.score(name).penalty:
                 yield Hold("nbgrader and course.toml both have a late policy", run)
 
     def _times(self, name: str) -> Times:
@@ -301,10 +316,12 @@ class Term:
     def _score(self, name: str) -> Score | None:
         return self.scores.students.get(name) if self.scores else None
 
-    def _earned(self, score: Score) -> float:
-        """Return nbgrader's score. Its late penalty counts only if it is not the policy's effect."""
-        is_ours = self.has_our_penalties or self.arrivals.policy.rules.has_policy
-        return round(score.tests + score.manual + score.extra_credit if is_ours else score.final, 6)
+    def _earned(self, name: str) -> float:
+        """Return nbgrader's score, with its own late penalty unless `Policy.apply` deducts one."""
+        score = self.score(name)
+        if self.arrivals.policy.rules.depends_on_student or self.penalty_after_cap(name):
+            return round(score.tests + score.manual + score.extra_credit, 6)
+        return round(score.final, 6)
 
     def _unreadable(self, name: str) -> str:
         found, points = self.arrivals.located.get(name), self.points.get(name)
@@ -359,9 +376,16 @@ class Term:
         return not has_log and bool(report.files_without_owner(file))
 
 
-def _origin(points: Points, score: Score | None) -> Origin:
+def _origin(points: Points, score: Score | None, default_cap: float) -> Origin:
     manual = score.manual + score.extra_credit if score else None
     tests = round(score.tests + score.overrides, 6) if score else None
     return Origin(
-        points.hand_in, points.suite, points.secret, points.settings, points.weights, manual, tests
+        points.hand_in,
+        points.suite,
+        points.secret,
+        points.settings,
+        points.weights,
+        manual,
+        tests,
+        default_cap,
     )

@@ -8,7 +8,7 @@ from urllib.parse import unquote
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.catalog import NO_CAP, Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import EMPTY_SUBMISSION_HASH, read_optional
 from autograder.course.grades.grade_migration import as_graded, update_to_current_suite
@@ -41,6 +41,7 @@ class Origin(msgspec.Struct, frozen=True):
     weights: str | None = None
     manual: float | None = None
     test_points: float | None = None  # in nbgrader, with the manual scores of the tests' cells
+    default_cap: float = NO_CAP  # see `Record`
 
     def changes(self, old: Origin) -> list[str]:
         """Return a sentence for each input that is known to differ from `old`."""
@@ -52,7 +53,7 @@ class Origin(msgspec.Struct, frozen=True):
 
 
 class Points(msgspec.Struct, frozen=True):
-    """The points of one student's tests. All fields except `settings` are also in `JSON_FILE`.
+    """The points of one student's tests. `JSON_FILE` lacks `settings` and `default_cap`.
 
     Only that file has `final_points`, `explanation` and `pending`, which are the grade as reported.
     """
@@ -71,6 +72,7 @@ class Points(msgspec.Struct, frozen=True):
     pending: list[str] = []
     settings: RunSettings | None = None
     broken_guarantees: list[str] | None = None
+    default_cap: float | None = None
 
     @property
     def weights(self) -> str | None:
@@ -124,7 +126,9 @@ def read_points(
             continue
         row = build_row(record, apply_weights(settings, update(lab, record.result.grade)))
         points = msgspec.convert(row, Points, from_attributes=True)
-        found[row.student] = msgspec.structs.replace(points, settings=record.settings)
+        found[row.student] = msgspec.structs.replace(
+            points, settings=record.settings, default_cap=record.default_cap
+        )
     return found
 
 

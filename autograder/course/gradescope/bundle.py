@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 
 from autograder.catalog import Lab
-from autograder.cluster.runner.secret import PUBLIC, course_secret
+from autograder.cluster.runner.secret import course_secret
 from autograder.course.distribution.export import exported_bytes, exported_files
 from autograder.course.gradescope.policy import gather_facts
 from autograder.course.gradescope.results import PLAN, SECRET, Plan
@@ -56,7 +56,7 @@ fi
 "$python" -m venv "$home/venv"
 "$home/venv/bin/pip" install --constraint requirements.txt setuptools tzdata
 "$home/venv/bin/pip" install --constraint requirements.txt --no-build-isolation -e .
-if [ -f secret ]; then chmod 600 secret; fi
+chmod 600 secret
 chmod 600 plan.json
 if [ -d hidden_tests ]; then chmod 700 hidden_tests; fi
 if [ -d added-labs ]; then chmod 700 added-labs; fi
@@ -72,12 +72,12 @@ exec "${AUTOGRADER_PYTHON:-$home/venv/bin/python}" -m autograder.course.gradesco
 """
 
 _README = (
-    "The Gradescope autograder for one lab. It may contain the course secret, so do not share it.\n"
+    "The Gradescope autograder for one lab. It contains the course secret, so do not share it.\n"
 )
 
 
-def write_zip(lab: Lab, settings: CourseSettings, file: Path) -> bool:
-    """Write the zip atomically, and return whether it contains the course secret.
+def write_zip(lab: Lab, settings: CourseSettings, file: Path) -> None:
+    """Write the zip, which contains the course secret, atomically.
 
     Raises:
         CourseError: If the secret is unreadable or the stubs in `labs/` were modified.
@@ -85,7 +85,7 @@ def write_zip(lab: Lab, settings: CourseSettings, file: Path) -> bool:
     config = settings.grading_config(lab)
     config.check_secret()
     secret = course_secret(config.environment())
-    entries = list(_zip_entries(_build_plan(lab, settings, secret), secret))
+    entries = list(_zip_entries(_build_plan(lab, settings), secret))
     entries += [(name, _PRIVATE, data) for name, data in _own_tests(lab).items()]
     with tempfile.TemporaryDirectory(dir=file.absolute().parent, prefix=".new-") as directory:
         staged = Path(directory, "zip")
@@ -97,7 +97,6 @@ def write_zip(lab: Lab, settings: CourseSettings, file: Path) -> bool:
                 archive.writestr(info, data)
         staged.chmod(0o600)
         os.replace(staged, file)
-    return secret != PUBLIC
 
 
 def _own_tests(lab: Lab) -> dict[str, bytes]:
@@ -114,7 +113,7 @@ def _own_tests(lab: Lab) -> dict[str, bytes]:
     }
 
 
-def _build_plan(lab: Lab, settings: CourseSettings, secret: str) -> Plan:
+def _build_plan(lab: Lab, settings: CourseSettings) -> Plan:
     """Reduce the settings to one lab, and point them to the copy of the secret in the zip."""
     selected = {
         name: lab_settings
@@ -125,10 +124,9 @@ def _build_plan(lab: Lab, settings: CourseSettings, secret: str) -> Plan:
         name: msgspec.structs.replace(lab_settings, secret_file=None)
         for name, lab_settings in selected.items()
     }
-    file = SECRET if secret != PUBLIC else None
     reduced = msgspec.structs.replace(
         settings,
-        secret_file=file,
+        secret_file=SECRET,
         folder=".",
         labs=labs,
         visible_tests=_VISIBLE,
@@ -147,5 +145,4 @@ def _zip_entries(plan: Plan, secret: str) -> Iterator[tuple[str, int, bytes]]:
     yield "setup.sh", _EXECUTABLE, _SETUP.encode()
     yield "run_autograder", _EXECUTABLE, _RUN.encode()
     yield PLAN, _REGULAR, msgspec.json.format(msgspec.json.encode(plan)) + b"\n"
-    if plan.settings.secret_file:
-        yield SECRET, _PRIVATE, f"{secret}\n".encode()
+    yield SECRET, _PRIVATE, f"{secret}\n".encode()

@@ -64,7 +64,7 @@ def apply_policy(
     safety: Safety = SAFE,
 ) -> Statement:
     """Return the grade of the submission that a metadata file describes, whose files have `digest`."""
-    capped, steps = safety.limit(earned, policy.rules.safety_cap)
+    capped, steps = safety.limit(earned)
 
     def held(reason: str) -> Statement:
         return Statement(

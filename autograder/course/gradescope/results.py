@@ -188,8 +188,10 @@ def finish_results(results: Results, result: GradingResult, plan: Plan, metadata
     earned, most = results.score, sum(test.max_score for test in results.tests)
     scored = apply_weights(plan.settings, result.grade).labs[0]
     holds = [Hold("a test is undecided", "Regrade")] * is_undecided(scored.tests)
-    safety = Safety(earned, most, scored.broken_guarantees)
-    capped, steps = safety.limit(earned, Policy(plan.settings, plan.lab).rules.safety_cap)
+    safety = Safety(
+        earned, most, scored.broken_guarantees, Policy(plan.settings, plan.lab).rules.cap()
+    )
+    capped, steps = safety.limit(earned)
     if facts := plan.facts:
         policy = Policy(plan.settings, plan.lab, facts.checkoff, facts.flagged)
         statement = apply_policy(

@@ -11,6 +11,6 @@ disable an instructor's settings.
 
 A preprocessor writes scores, feedback and diagrams into the cells, whose points come only from the
 instructor's notebook. No setting keeps nbgrader from parsing a student's notebook, so `autograde.py`
-replaces its `Autograde` class. nbgrader has one field for a deduction, so the course's policy refuses
-to run beside nbgrader's own late policy.
+replaces its `Autograde` class. nbgrader has one field for a deduction, so a deadline in `course.toml`
+cannot apply beside nbgrader's own late policy. The safety cap can; `penalties.py` adds the two.
 """

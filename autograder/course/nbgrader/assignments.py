@@ -122,25 +122,24 @@ def lab_notebooks(course: CourseDirectory, name: str) -> list[Path]:
     return list(filter(check_cells, source_notebooks(course, name)))
 
 
+def own_late_plugin(parent: Configurable) -> Any:
+    """Return the plugin with which nbgrader assigns the labs' late penalties, or None if it does not."""
+    if not Labs(parent=parent).use_nbgrader_late_policy:
+        return None
+    plugin = _Penalties(parent=parent).plugin_class(parent=parent)
+    is_off = type(plugin) is LateSubmissionPlugin and plugin.penalty_method == "none"
+    return None if is_off else plugin
+
+
 def has_own_late_policy(parent: Configurable) -> bool:
     """Return whether nbgrader is configured to assign the labs' late penalties itself."""
-    if not Labs(parent=parent).use_nbgrader_late_policy:
-        return False
-    plugin = _Penalties(parent=parent).plugin_class
-    return plugin is not LateSubmissionPlugin or plugin(parent=parent).penalty_method != "none"
+    return own_late_plugin(parent) is not None
 
 
 def require_one_policy(parent: Configurable, settings: CourseSettings, name: str) -> None:
     """Raise `CourseError` if course.toml and nbgrader would both write an assignment's penalty."""
     rules = settings.policies().get(name)
-    if rules and rules.has_policy and has_own_late_policy(parent):
-        if not rules.depends_on_student:
-            raise CourseError(
-                f"course.toml has a safety_cap for {name}, and nbgrader has a late penalty of its "
-                "own, but it stores only one deduction. To apply both, set late_penalty in "
-                "course.toml, which uses nbgrader's due dates, and add "
-                "`c.Labs.use_nbgrader_late_policy = False` to nbgrader_config.py."
-            )
+    if rules and rules.depends_on_student and has_own_late_policy(parent):
         raise CourseError(
             f"course.toml has a deadline, late penalty, check-off or adjustment for {name}, and "
             "nbgrader has a late penalty of its own. Only one can apply. To use course.toml for the "

@@ -23,9 +23,10 @@ from nbgrader.preprocessors import AssignLatePenalties, OverwriteKernelspec
 
 from autograder.checkers.labels import counted
 from autograder.cluster.runner.cpu_affinity import default_jobs
-from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.errors import CourseError
+from autograder.course.files import share
 from autograder.course.grades.ledger import Ledger
+from autograder.course.grades.policy import load_policy
 from autograder.course.nbgrader.assignments import (
     CHECK_PREFIX,
     Labs,
@@ -60,9 +61,8 @@ from autograder.course.nbgrader.points import (
 )
 from autograder.course.nbgrader.policy import (
     apply_policy,
-    find_policy,
-    open_term,
-    prepare_ledger,
+    record_grades,
+    remove_policy,
 )
 from autograder.course.nbgrader.preprocessors import (
     JOB,
@@ -75,6 +75,7 @@ from autograder.course.nbgrader.preprocessors import (
 from autograder.course.nbgrader.staging import create_staging_directory, stage_student_work
 from autograder.course.runner.cached_jobs import hash_inputs, run_all
 from autograder.course.runner.result_store import ResultStore
+from autograder.course.settings.default_secret import DEFAULT_SECRET, with_secret
 from autograder.course.settings.grading_config import GradingConfig
 
 _STAGING_PREFIX = ".autograding-"  # of a temporary directory in the course directory
@@ -117,6 +118,7 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
         kept = [file.partition("/")[2] for file in self.lab.files]
         self.exclude_overwriting = {self.lab.name: kept}
         has_policy = self.check_policy()
+        record_grades(self, self.coursedir, self.lab.assignment)
         config, self._student_pattern = self.resolve_config(), self.coursedir.student_id
         with temporary_step(self.coursedir, _STAGING_PREFIX) as self._staging_name:
             self.register_assignment()
@@ -132,20 +134,23 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
                 raise CourseError(f"There is no submission in {pattern}.")
             self._already_graded = _grade_in_parallel(self.jobs(students), self.log)
             try:
+                remove_policy(self.coursedir, self.lab.assignment)
                 self.coursedir.student_id = "*" if outdated else self._student_pattern
                 with self.hiding_messages(*_LATE_MESSAGES if has_policy else ()):
                     super().start_lab()
             finally:
                 self.coursedir.student_id = self._student_pattern
-                self.log_totals(apply_policy(self.coursedir, self.lab.assignment, self.log))
+                self.log_totals(apply_policy(self, self.coursedir, self.lab.assignment))
                 self.log_review_list()
             save_points(self.grading.store, self.grading.points)
 
     def check_policy(self) -> bool:
-        """Return whether course.toml changes the scores. If it no longer does, undo its changes."""
+        """Return whether course.toml replaces nbgrader's late penalties. Raise if both have one."""
         require_one_policy(self, self.settings, self.lab.assignment)
-        prepare_ledger(self.coursedir, self.lab.assignment, self.log)
-        return find_policy(self.coursedir, self.lab.assignment) is not None
+        policy = load_policy(
+            self.settings, self.lab.assignment, Path(self.coursedir.root, "results")
+        )
+        return bool(policy and policy.rules.depends_on_student)
 
     def log_totals(self, ledger: Ledger) -> None:
         held = sum(bool(grade.pending) for grade in ledger.statements.values())
@@ -156,9 +161,6 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
             final,
             held,
         )
-        with Gradebook(self.coursedir.db_url, self.coursedir.course_id) as gradebook:
-            for notice in open_term(self.coursedir, self.lab.assignment, gradebook).uncapped():
-                self.log.info("%s: %s", self.lab.assignment, notice)
 
     def log_review_list(self) -> None:
         """List the submissions that need review, at the end of the log where they will be noticed."""
@@ -188,11 +190,12 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
         return GradingContext(self.lab, sources, self.settings, config, store)
 
     def resolve_config(self) -> GradingConfig:
-        """Return the grading configuration, and warn if there is no course secret."""
-        config = replace(self.settings.grading_config(self.lab).resolved(), jobs=default_jobs())
-        if config.fingerprint() == NO_SECRET:
-            self.log.warning("There is no secret, so students can predict the seeds")
-        return config
+        """Return the grading configuration, with a secret and this machine's sandbox level."""
+        course = Path(self.coursedir.root)
+        config = with_secret(self.settings.grading_config(self.lab), course, self.log.info)
+        if self.coursedir.groupshared and config.secret_file == course / DEFAULT_SECRET:
+            share(config.secret_file)
+        return replace(config.resolved(), jobs=default_jobs())
 
     def adapt_preprocessors(self) -> None:
         """Keep the course's preprocessors, but run the suite in place of the notebook."""

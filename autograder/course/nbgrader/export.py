@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 import tempfile
 from collections.abc import Iterator
-from dataclasses import replace
 from logging import WARNING, Logger
 from pathlib import Path
 
@@ -18,7 +17,6 @@ from sqlalchemy.orm import ORMExecuteState, with_loader_criteria
 from autograder.catalog import LABS
 from autograder.course.errors import CourseError
 from autograder.course.grades.ledger import Ledger
-from autograder.course.grades.nbgrader_scores import Score
 from autograder.course.grades.policy import Statement
 from autograder.course.grades.review import review_rows
 from autograder.course.grades.term import Term
@@ -155,10 +153,7 @@ class _OwnExport(_LabExport):
 
 def _review(term: Term, student: str, grade: Statement) -> Iterator[str]:
     """Describe the zeros, penalties and exceptions in a final grade, as `marks` does."""
-    score = term.scores.students.get(student, Score()) if term.scores else Score()
-    if term.has_our_penalties:
-        score = replace(score, penalty=0)
-    for row in review_rows(term, student, grade, term.reported.times.get(student, {}), score):
+    for row in review_rows(term, student, grade, term.reported.times.get(student, {})):
         details = "; ".join(filter(None, [row.time, row.source]))
         yield f"{student} gets {grade.points:g}: {row.what} ({details})"
 

@@ -98,8 +98,8 @@ class GiveBack(LabConverter, LiteralNameConverter, GenerateFeedback):  # type: i
             notebook, cells = Path(notebook_filename), self._cells.get(info["student"], [])
             code = ledger.origins.get(info["student"], Origin()).files
             info["stamp"] = nbgrader_stamp(notebook, code, statement, ledger.has_policy, cells)
-            if ledger.has_policy:
-                info["explanation"] = statement.sentences()
+            if sentences := statement.explanation(ledger.has_policy):
+                info["explanation"] = sentences
         return resources
 
     def write_single_notebook(self, output: str, resources: Resources) -> None:

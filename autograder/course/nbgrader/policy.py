@@ -1,12 +1,8 @@
-"""The course's safety cap, deadlines, check-offs and adjustments in nbgrader's gradebook.
-
-Their net effect is stored as the submission's late penalty, which is negative for a gain. That value is
-always computed from the score and replaced, so it cannot be applied twice.
-"""
+"""The course's safety cap, deadlines, check-offs and adjustments in nbgrader's gradebook."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from dataclasses import replace
 from datetime import UTC
 from functools import partial
 from glob import glob
@@ -21,25 +17,24 @@ from traitlets.config import LoggingConfigurable
 from autograder.catalog import Lab
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, read_ledger
-from autograder.course.grades.nbgrader_scores import MAXIMA, NOTEBOOKS, build_scores
-from autograder.course.grades.penalty_source import penalties_are_ours, record_penalties
-from autograder.course.grades.policy import Policy, load_policy
+from autograder.course.grades.nbgrader_scores import MAXIMA, NOTEBOOKS, Scores, build_scores
+from autograder.course.grades.policy import Policy
 from autograder.course.grades.term import Term
 from autograder.course.nbgrader.assignments import (
     course_settings,
+    own_late_plugin,
     require_one_policy,
 )
 from autograder.course.nbgrader.due_dates import sync_due_date
 from autograder.course.nbgrader.jobs import RESULTS_DIR
 from autograder.course.nbgrader.paths import step_directory, student_of
+from autograder.course.nbgrader.penalties import (
+    add_safety_caps,
+    restore_own_penalties,
+    store_grades,
+)
 from autograder.course.submissions.batches import Located
 from autograder.course.submissions.students import Student
-
-
-def find_policy(course: CourseDirectory, assignment: str) -> Policy | None:
-    """Return an assignment's policy, if course.toml has one. Raises `CourseError` if it is unusable."""
-    root = Path(course.root)
-    return load_policy(course_settings(course), assignment, root / "results")
 
 
 def _results(course: CourseDirectory, assignment: str) -> Path:
@@ -63,47 +58,49 @@ def open_term(course: CourseDirectory, assignment: str, gradebook: Gradebook) ->
     root = Path(course.root)
     settings, layout = course_settings(course), partial(_submissions, course)
     arrivals = Arrivals(settings, settings.assignment(assignment), root / "results", layout=layout)
+    scores = _scores(gradebook, assignment)
+    return Term(arrivals, _results(course, assignment), scores, is_grading=True)
+
+
+def _scores(gradebook: Gradebook, assignment: str) -> Scores:
     rows = (
         gradebook.db.execute(text(query), {"lab": assignment}).all()
         for query in (MAXIMA, NOTEBOOKS)
     )
-    return Term(arrivals, _results(course, assignment), build_scores(*rows), is_grading=True)
+    return build_scores(*rows)
 
 
-def prepare_ledger(course: CourseDirectory, assignment: str, log: Logger) -> None:
-    """Before grading without a policy, undo an old one, or record the scores if nothing has yet."""
+def record_grades(parent: LoggingConfigurable, course: CourseDirectory, assignment: str) -> None:
+    """Record the gradebook's grades if nothing has yet, so that grading can list its changes."""
     directory = _results(course, assignment)
-    if directory.is_dir() and find_policy(course, assignment) is None:
-        ledger = read_ledger(directory)
-        if ledger is None or penalties_are_ours(directory):
-            apply_policy(course, assignment, log)
+    has_policy = Policy(course_settings(course), assignment).rules.has_policy
+    if directory.is_dir() and not has_policy and read_ledger(directory) is None:
+        apply_policy(parent, course, assignment)
 
 
-def apply_policy(
-    course: CourseDirectory, assignment: str, log: Logger, graded: Collection[str] = ()
-) -> Ledger:
-    """Derive all grades, store the policy's effect in the gradebook, and log changes and holds.
+def remove_policy(course: CourseDirectory, assignment: str) -> None:
+    """Remove the policy's effect from the gradebook, so that nbgrader finds only its own penalties."""
+    with Gradebook(course.db_url, course.course_id) as gradebook:
+        restore_own_penalties(gradebook, assignment, _results(course, assignment))
 
-    `graded` is ignored, because the times are always read from the submissions.
-    """
+
+def apply_policy(parent: LoggingConfigurable, course: CourseDirectory, assignment: str) -> Ledger:
+    """Derive all grades, store the policy's effect in the gradebook, and log changes and holds."""
+    log = parent.log
     with Gradebook(course.db_url, course.course_id) as gradebook:
         term = open_term(course, assignment, gradebook)
         failures = list(term.arrivals.record())
-        ledger, old = term.grades(), term.reported
-        were_ours = term.has_our_penalties
-        if ledger.has_policy or were_ours:
-            record_penalties(term.directory, are_ours=True)  # first, in case of a crash
+        if term.arrivals.policy.rules.depends_on_student:
             for submission in gradebook.assignment_submissions(assignment):
-                deduction = None
-                if ledger.has_policy:
-                    _warn_about_own_values(submission, term.arrivals.policy, not were_ours, log)
-                    deduction = submission.score - ledger.statements[submission.student.id].points
-                for number, notebook in enumerate(submission.notebooks):
-                    notebook.late_submission_penalty = None if number else deduction
-            gradebook.db.commit()
-        if not ledger.has_policy:
-            record_penalties(term.directory, are_ours=False)
-    for change in ledger.changes(old).values():
+                _warn_about_own_values(submission, term, log)
+            ledger = term.grades()
+            store_grades(gradebook, term, ledger)
+        else:
+            restore_own_penalties(gradebook, assignment, term.directory)
+            add_safety_caps(gradebook, term, own_late_plugin(parent))
+            term = replace(term, scores=_scores(gradebook, assignment))
+            ledger = term.grades()
+    for change in ledger.changes(term.reported).values():
         log.info("%s: changed grade of %s", assignment, change)
     for problem in [*failures, *ledger.problems()]:
         log.warning("%s: %s", assignment, problem)
@@ -116,12 +113,10 @@ def apply_policy(
     return ledger
 
 
-def _warn_about_own_values(
-    submission: SubmittedAssignment, policy: Policy, is_first: bool, log: Logger
-) -> None:
+def _warn_about_own_values(submission: SubmittedAssignment, term: Term, log: Logger) -> None:
     """Name the values that were entered in nbgrader, and that course.toml overrides."""
-    student = submission.student.id
-    if is_first and (penalty := submission.late_submission_penalty):
+    student, policy = submission.student.id, term.arrivals.policy
+    if penalty := term.score(student).penalty:
         log.warning("%s: course.toml replaces nbgrader's late penalty of %g", student, penalty)
     if submission.extension and not (
         submission.assignment.duedate
@@ -138,4 +133,4 @@ def refresh_policy(
     if not _results(course, assignment).is_dir():
         return None
     require_one_policy(parent, course_settings(course), assignment)
-    return apply_policy(course, assignment, parent.log)
+    return apply_policy(parent, course, assignment)

@@ -9,7 +9,7 @@ from typing import Protocol
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.catalog import DEFAULT_CAP, Lab
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.runner.cached_jobs import run_all, run_or_reuse
 from autograder.course.runner.grade_one import GradingResult, grade_files, internal_error_result
@@ -114,7 +114,10 @@ def grade_cached(
     def grade() -> Record:
         key, settings = cache_key(submission, lab, config), run_settings(lab, config)
         with store.replacing_diagrams(student) as diagram_dir:  # so a record implies its diagrams
-            return Record(student.shown, key, config.sandbox, run(diagram_dir), settings=settings)
+            result = run(diagram_dir)
+        return Record(
+            student.shown, key, config.sandbox, result, settings=settings, default_cap=DEFAULT_CAP
+        )
 
     return run_or_reuse(store, student, is_current, grade)
 

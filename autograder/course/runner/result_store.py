@@ -12,7 +12,7 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.catalog import NO_CAP, Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import (
     TEMP_PREFIX,
@@ -55,6 +55,10 @@ class Record(msgspec.Struct, frozen=True):
     """A student's stored result, with the cache key of its inputs.
 
     See docs/releasing.md before changing this format, because existing records must stay readable.
+
+    Attributes:
+        default_cap: The default safety cap of the release that graded. It applies if the course sets
+            none, so that an upgrade alone changes no grade.
     """
 
     student: str
@@ -63,6 +67,7 @@ class Record(msgspec.Struct, frozen=True):
     result: GradingResult
     format: int = FORMAT
     settings: RunSettings | None = None  # earlier releases stored only the key
+    default_cap: float = NO_CAP
 
 
 class _FormatHeader(msgspec.Struct):

@@ -15,7 +15,7 @@ from typing import Annotated, Any, Literal, NamedTuple, get_args
 
 import msgspec
 
-from autograder.catalog import LABS, NO_CAP, RENAMED_TESTS, Lab, assignment_named
+from autograder.catalog import LABS, RENAMED_TESTS, Lab, assignment_named
 from autograder.cluster.runner.decorators import original_name
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.course.settings.deadlines import parse_zone
@@ -119,7 +119,7 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     outlines: bool = True  # whether students receive each step's most detailed hint
     approaches: bool = True
     mode: Mode | None = None  # the students' default; None leaves it to the edition
-    safety_cap: float = NO_CAP  # after parsing, each lab and milestone has its own
+    safety_cap: float | None = None  # after parsing, each lab and milestone has its own
 
     @property
     def zone(self) -> tzinfo | None:
@@ -159,7 +159,7 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         # A milestone's selection may also name optional tests that have no weight.
         names = [*included_tests(self, lab), *(lab.selected or ())]
         selected = tuple(name for name in dict.fromkeys(names) if name not in left_out)
-        cap = self.policies().get(lab.assignment, PolicySettings()).safety_cap
+        cap = self.policies().get(lab.assignment, PolicySettings()).cap()
         return replace(lab, selected=selected, weights=weights, left_out=left_out, safety_cap=cap)
 
     def of(self, lab: str) -> LabSettings:
@@ -252,7 +252,7 @@ def parse_settings(
     if course.exceptions:
         policies = CourseSettings(labs=by_lab | unset).policies()
         add_exceptions(Path(folder, course.exceptions), policies, zone)
-    by_lab |= {name: settings for name, settings in unset.items() if settings.has_policy}
+    by_lab |= {name: settings for name, settings in unset.items() if settings != LabSettings()}
     course = msgspec.structs.replace(course, labs=by_lab)
     add_extensions({name: course.policies()[name] for name in dated}, gradebook)
     return course

@@ -9,7 +9,7 @@ from typing import Annotated, Any
 
 import msgspec
 
-from autograder.catalog import NO_CAP
+from autograder.catalog import DEFAULT_CAP, NO_CAP
 from autograder.course.settings.deadlines import parse_extension, parse_penalty, parse_time
 
 Text = Annotated[str, msgspec.Meta(min_length=1)]
@@ -45,17 +45,16 @@ class PolicySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw
     adjustments: dict[str, Adjustment] = {}
     checkoff_weight: Annotated[float, msgspec.Meta(ge=0, le=100)] = 0
     checkoff_scores: Text | None = None
-    safety_cap: float = NO_CAP
+    safety_cap: float | None = None
+
+    def cap(self, default: float = DEFAULT_CAP) -> float:
+        """Return the safety cap, which is `default` unless the course sets one."""
+        return default if self.safety_cap is None else self.safety_cap
 
     @property
     def has_policy(self) -> bool:
-        """Whether a grade involves more than the points of the tests."""
-        return self.has_cap or self.depends_on_student
-
-    @property
-    def has_cap(self) -> bool:
-        """Whether a broken safety guarantee limits the points of the tests."""
-        return self.safety_cap < NO_CAP
+        """Whether the course has set a rule that can change the points of the tests."""
+        return self.cap(NO_CAP) < NO_CAP or self.depends_on_student
 
     @property
     def depends_on_student(self) -> bool:

@@ -12,6 +12,7 @@ from autograder.cli import grade_class
 from autograder.course.files import hash_files
 from autograder.course.grades.final_grades import final_grades
 from autograder.course.runner.grade_one import build_partial_grade
+from autograder.failure import Failure, Kind
 from autograder.grading.tests import list_tests, undecided
 from autograder.verdict import Verdict
 from tests.course.classes import result
@@ -76,7 +77,9 @@ def test_a_stub_that_may_have_cost_points_has_a_row(files, verdict, is_listed, m
         tests = [undecided(test, "") for test in list_tests(lab)]
         decided = {t.name: replace(t, verdict=Verdict.PASS, points=t.max_points) for t in tests}
         if verdict is Verdict.FAIL:
-            decided[tests[0].name] = replace(tests[0], verdict=verdict)
+            decided[tests[0].name] = replace(
+                tests[0], verdict=verdict, failure=Failure(Kind.PROGRESS)
+            )
         made = result(hand_in=hash_files(submission.files))
         return replace(made, lab=lab.name, grade=build_partial_grade(lab, decided))
 

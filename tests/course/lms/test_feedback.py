@@ -14,7 +14,6 @@ from autograder.cli.feedback import feedback_command
 from autograder.cli.marks import marks_command
 from autograder.course.files import hash_files
 from autograder.course.grades.page_stamps import STAMP_START
-from autograder.course.grades.policy import Policy
 from autograder.course.grades.tables import Tables
 from autograder.course.runner.result_store import Record, ResultStore
 from autograder.course.settings.course_toml import CourseSettings, read_settings
@@ -153,7 +152,7 @@ def test_a_page_is_judged_by_its_content_and_not_by_its_age(is_stamped: bool) ->
     current = read()
     Path("course.toml").write_text('[labs.lock]\nadjustments.cleo = { points = -5, reason = "x" }')
     settings, store = read_settings(Path("course.toml")), ResultStore(Path("results/lock"))
-    Tables([], LOCK, settings, store, Policy(settings, "lock")).write()
+    Tables([], LOCK, settings, store).write()
     stale += [read(), current[:-10]]
     Path("course.toml").unlink()
     grade()
@@ -186,7 +185,7 @@ def test_a_changed_policy_stops_the_upload() -> None:
     write_root(Path(), {"course.toml": rule, "book.csv": "Name,Username,Lock\nA,ann_7_8,\nC,cleo,"})
     assert upload() == {2}
     settings, store = read_settings(Path("course.toml")), ResultStore(Path("results/lock"))
-    Tables([], LOCK, settings, store, Policy(settings, "lock")).write()
+    Tables([], LOCK, settings, store).write()
     assert upload() == {0}
     for changed in (rule.replace("-5", "-4"), ""):
         Path("course.toml").write_text(changed)

@@ -20,6 +20,7 @@ from autograder.course.files import hash_files
 from autograder.course.runner.grade_one import GradingResult, GradingStatus
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
+from autograder.failure import Failure, Kind
 from autograder.grading.provenance import suite_version
 from autograder.grading.source_text import handout_text
 from autograder.grading.tests import tests_by_module
@@ -70,7 +71,9 @@ class FakeGrader:
 
 def _verdict(test: str, points: int, passed: bool) -> TestVerdict:
     verdict = Verdict.PASS if passed else Verdict.FAIL
-    return TestVerdict(test, points if passed else 0, points, verdict, "", "", 0, "", 0, 0)
+    failure = None if passed else Failure(Kind.PROGRESS)
+    earned = points if passed else 0
+    return TestVerdict(test, earned, points, verdict, "", "", 0, "", 0, 0, failure=failure)
 
 
 def install(patch: pytest.MonkeyPatch, grader: FakeGrader, now: Callable[[], datetime]) -> None:
