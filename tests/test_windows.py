@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from autograder import __main__ as entry_point
 from autograder import shell
 from autograder.catalog import REPOSITORY
-from autograder.cli import grade
+from autograder.cli import grade, grade_sandbox
 from autograder.cluster.hosts import posix_files
 
 # Runs the module in `sys.argv[1]`. Setting `os.name` would break pathlib, so the two flags are set.
@@ -102,7 +102,7 @@ def test_other_commands_fail_in_one_sentence(name: str, monkeypatch: pytest.Monk
 def test_grade_rejects_settings_that_need_processes(
     option: tuple[str, str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(grade, "CAN_FORK", False)
+    monkeypatch.setattr(grade_sandbox, "CAN_FORK", False)
     result = CliRunner().invoke(grade.grade_command, ["labs", *option])
     assert result.exit_code == 2
     assert f"{' '.join(option)} is not available on Windows" in result.output

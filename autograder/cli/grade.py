@@ -20,16 +20,14 @@ from rich.table import Table
 from rich.text import Text
 
 from autograder.catalog import LABS, REPOSITORY, Lab, assignment_named
+from autograder.cli.grade_sandbox import choose_sandbox, has_secret
 from autograder.cli.options import Output, option_with_default
 from autograder.cli.own_labs import is_path, own_lab_advice, register_own_labs
-from autograder.cli.runtime import InputError, input_errors
+from autograder.cli.runtime import InputError
 from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.cluster.network_profile import describe_quiet_seed
-from autograder.cluster.runner.cpu_affinity import CAN_FORK, default_jobs
-from autograder.cluster.runner.secret import PUBLIC, course_secret
+from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
-from autograder.course.errors import CourseError
-from autograder.course.settings.grading_config import UNCONFINED, GradingConfig, probe_sandbox
 from autograder.grading.course_points import (
     PointsError,
     Practice,
@@ -155,18 +153,19 @@ def grade_command(
     """
     if not __debug__:
         raise InputError(ASSERTIONS_DISABLED)
-    if CAN_FORK:
-        sandbox = _resolve_sandbox(sandbox)
-    else:
-        _prepare_practice_grade(clock, sandbox)
     names = register_own_labs(root, names, course)
     root, located = locate_labs(root)
     names = names or ((located,) if located else ())
-    practices = _apply_course(_select_labs(root, names), root, course)
+    selected = _select_labs(root, names)
+    if course is None:
+        practices, unconfined = _apply_handout(selected, root), False
+    else:
+        practices, unconfined = _apply_course(selected, course)
+    sandbox = choose_sandbox(sandbox, clock, root, course is not None, unconfined)
     labs = [replace(practice.lab, own_layers=own_layers) for practice in practices]
     # Only a student's own practice run is reported by step, and never an instructor's.
     own = Path(os.path.abspath(root))
-    by_step = not (course or verbose or _has_secret()) and is_working_in(own)
+    by_step = not (course or verbose or has_secret()) and is_working_in(own)
     console = Console()
     on_verdict = partial(append_to_journal, journal) if journal else lambda verdict: None
     with counted_files(root) as files:
@@ -213,67 +212,31 @@ def grade_command(
     sys.exit(exit_code(result))
 
 
-def _has_secret() -> bool:
-    """Return whether the environment has a course secret, or raise `InputError` if it is unusable."""
-    with input_errors(CourseError):
-        GradingConfig().check_secret()
-    return course_secret() != PUBLIC
+def _apply_course(labs: list[Lab], course: Path) -> tuple[list[Practice], bool]:
+    """Return the labs with the points of a course, and whether it allows grading without a sandbox."""
+    from autograder.course.settings.course_toml import (  # slow to import
+        SettingsError,
+        read_settings,
+    )
+
+    try:
+        settings = read_settings(course)
+        scored = [settings.as_scored(settings.assignment(lab.assignment)) for lab in labs]
+    except SettingsError as error:
+        raise click.UsageError(str(error)) from None
+    return [Practice(lab, []) for lab in scored], settings.unconfined
 
 
-def _resolve_sandbox(sandbox: str) -> str:
-    """Return the level to grade at. Only a practice run may fall back to no sandbox."""
-    if not _has_secret() and sandbox in (BEST, UNCONFINED):
-        return sandbox
-    confined = (name for name in SANDBOX_LEVELS if name != UNCONFINED)
-    level = probe_sandbox(confined) if sandbox == BEST else sandbox
-    if level is None:
-        raise InputError(
-            "No sandbox is available on this machine, so the code could read the course secret. "
-            "Grade on another machine, or use --sandbox none if you trust the code."
-        )
-    with input_errors(CourseError):
-        return GradingConfig(sandbox=level, unconfined=level == UNCONFINED).resolved().sandbox
-
-
-def _apply_course(labs: list[Lab], root: Path, course: Path | None) -> list[Practice]:
-    """Return the labs with the points from an instructor's `course`, or else from the handout."""
-    if course is not None:
-        from autograder.course.settings.course_toml import (  # slow to import
-            SettingsError,
-            read_settings,
-        )
-
-        try:
-            settings = read_settings(course)
-            scored = [settings.as_scored(settings.assignment(lab.assignment)) for lab in labs]
-        except SettingsError as error:
-            raise click.UsageError(str(error)) from None
-        return [Practice(lab, []) for lab in scored]
+def _apply_handout(labs: list[Lab], root: Path) -> list[Practice]:
+    """Return the labs with the points that a student's course has handed out, if any."""
     # An instructor may be grading someone else's directory, which must not choose its own points.
-    is_student = not _has_secret() and not is_clone(REPOSITORY)
+    is_student = not has_secret() and not is_clone(REPOSITORY)
     root = Path(os.path.abspath(root))
     own = root if is_student and is_working_in(root) else None
     try:
         return [for_practice(lab, own, run_its_tests=False) for lab in labs]
     except PointsError as error:
         raise click.UsageError(str(error)) from None
-
-
-def _prepare_practice_grade(clock: str, sandbox: str) -> None:
-    """Reject the settings that need processes, and warn that the code will run in this process."""
-    needs = {
-        "--clock wall": clock == "wall",
-        f"--sandbox {sandbox}": sandbox not in (BEST, "none"),
-        "grading with a course secret": _has_secret(),
-    }
-    for setting, is_used in needs.items():
-        if is_used:
-            raise click.UsageError(f"{setting} is not available on Windows; use Linux or WSL2.")
-    click.echo(
-        "Practice grade: on Windows, nodes run inside the autograder, without a sandbox or a limit "
-        "on CPU time. Grade only your own code here.",
-        err=True,
-    )
 
 
 def _grade_to_html(
@@ -352,7 +315,7 @@ def labs_command(name: str | None = None, tests: bool = False) -> None:
     console = Console()
     present = in_path_order(each for each in LABS.values() if each.has_suite)
     chosen = [_choose_lab(name, present)] if name else present
-    labs = [lab for lab, _ in _apply_course(chosen, labs_in(Path()) or Path(), None)]
+    labs = [lab for lab, _ in _apply_handout(chosen, labs_in(Path()) or Path())]
     if name or tests:
         for lab in labs:
             _print_tests(lab, console)

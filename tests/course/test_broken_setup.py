@@ -12,6 +12,7 @@ from click.testing import CliRunner
 
 from autograder.__main__ import autograder as cli
 from autograder.catalog import REPOSITORY
+from autograder.cli.grade_sandbox import choose_sandbox
 from autograder.cluster.runner.secret import FILE_VARIABLE, VARIABLE, fingerprint
 from autograder.cluster.sandbox import levels
 from autograder.course.errors import CourseError
@@ -68,10 +69,29 @@ def test_missing_libseccomp(command, level, message, monkeypatch):
     assert message in refusal(f"{command} --sandbox {level}")
 
 
-def test_practice_without_a_sandbox_is_labeled():
+@pytest.mark.parametrize(
+    ("file", "option"),
+    [("other.toml", "--course other.toml"), ("course.toml", ""), ("secret-of-course", "")],
+)
+def test_a_submission_does_not_run_without_a_sandbox(file, option, monkeypatch):
+    monkeypatch.setattr(levels, "seccomp_filters", lambda _: None)
+    Path(file).touch()
+    assert "No sandbox is available" in refusal(f"{GRADE} {option}")
+
+
+def test_practice_needs_no_sandbox():
+    Path("course.toml").touch()
+    submit(Path(), "labs", SOLVED)
+    assert choose_sandbox("best", "virtual", Path("labs"), False, False) == "best"
+
+
+@pytest.mark.parametrize(
+    ("setting", "option"), [("unconfined = true\n", ""), ("", "--sandbox none")]
+)
+def test_grading_without_a_sandbox_is_labeled(setting, option):
     Path("pyseccomp.py").write_text("raise ImportError")
-    Path("course.toml").write_text(ONE_TEST)
-    code, output = python(GRADE_ONE_TEST)
+    Path("course.toml").write_text(setting + ONE_TEST)
+    code, output = python(f"{GRADE_ONE_TEST} {option}")
     assert (code, "NOT CONFINED" in output) == (0, True), output
 
 
@@ -104,6 +124,7 @@ def test_pytest_rejects_a_sandbox_for_a_host_that_has_none():
 def test_hard_limit_below_that_of_a_node(name, monkeypatch):
     real, low = resource.getrlimit, getattr(resource, name)
     monkeypatch.setattr(resource, "getrlimit", lambda kind: (9, 9) if kind == low else real(kind))
+    monkeypatch.setenv(VARIABLE, "a secret")
     assert "limited to 9 " in refusal(GRADE_CLASS)
 
 
