@@ -28,6 +28,7 @@ from autograder.cluster.runner.decorators import (
 from autograder.cluster.runner.discovery import source_of
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Outcome, Test, seeds_for, shortest_failure
+from autograder.cluster.runner.secret import secret_of_lab
 from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
@@ -200,7 +201,8 @@ def _run_seeds(session: SuiteSession, item: pytest.Function, test: Test) -> list
     if item.nodeid in session.passed_runs:
         return session.passed_runs.pop(item.nodeid)
     chosen = getattr(test, "first_seed", None) if session.seed is None else session.seed
-    [first] = seeds_for(name, chosen, 1, session.secret)
+    secret = secret_of_lab(session.secret, lab_name(item.path))
+    [first] = seeds_for(name, chosen, 1, secret)
     if problems:
         return [
             Outcome(
@@ -214,7 +216,7 @@ def _run_seeds(session: SuiteSession, item: pytest.Function, test: Test) -> list
     if session.seed is not None and session.plan is not None:
         return [run_plan(item, session.runner, test, session.seed, session.plan)]
     number = runs_of(lab_name(item.path), item.name, session.number, len(variants_of(test)))
-    seeds = seeds_for(name, chosen, number, session.secret)
+    seeds = seeds_for(name, chosen, number, secret)
     if (sweeps := sweeps_of(item.config)).enabled:
         command = functools.partial(session.command, item, plan=None)
         outcomes = sweeps.run(item, session.runner, test, seeds, command)

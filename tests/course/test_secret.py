@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import re
 import stat
 from pathlib import Path
 
 import pytest
 
+from autograder.catalog import REPOSITORY
 from autograder.cluster.runner.secret import PUBLIC, course_secret, fingerprint, new_secret
-from tests.course.classes import autograder
+from tests.course.classes import PRELOAD, autograder, environment
+from tests.course.fork_server import run_python
 
 
 def test_new_secret_is_long_random_and_private(tmp_path: Path) -> None:
@@ -74,3 +77,14 @@ def test_unusable_file_is_reported_without_a_traceback(name: str, tmp_path: Path
     done = autograder("secret", verb, tmp_path / name)
     assert done.returncode == 2
     assert "Traceback" not in done.stderr
+
+
+@pytest.mark.slow
+def test_tests_of_the_same_name_in_two_labs_get_different_seeds() -> None:
+    def seed(lab: str) -> str:
+        arguments = ["-m", "pytest", f"labs/{lab}::test_acquire_and_release", "--host=inline", "-v"]
+        env = environment(AUTOGRADER_SECRET="mellon")
+        output = run_python(PRELOAD, arguments, REPOSITORY, env).stdout
+        return re.findall(r"--seed (\d+)", output)[0]
+
+    assert seed("lock") != seed("lease")

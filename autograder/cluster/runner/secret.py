@@ -42,6 +42,14 @@ def course_secret(environment: Mapping[str, str] = os.environ) -> str:
     return environment.get(VARIABLE) or PUBLIC
 
 
+def secret_of_lab(secret: str, lab: str) -> str:
+    """Return the secret from which one lab's seeds derive.
+
+    Labs have tests of the same name, so one lab's feedback would otherwise reveal another's seeds.
+    """
+    return secret if secret == PUBLIC else f"{secret}/{lab}"
+
+
 def read_secret(file: Path) -> str:
     """Return a secret file's text without surrounding whitespace, or raise `ValueError` if binary.
 
