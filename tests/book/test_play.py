@@ -14,6 +14,7 @@ from book.figures.guided_game import guided_game
 from tests.book.session import PHONE, PYTHON_TIMEOUT, WIDE, open_session
 from tests.book.test_buttons import STORE
 from tests.book.workspace import CLERK, PASSED, SERVER, SOLUTION, STUB, Workspace, open_workspace
+from tests.keyboard import assert_gets_every_key
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 from tests.tiers import sampled
 
@@ -142,6 +143,18 @@ def test_game_is_shared_from_a_phone_without_its_prints(player):
     player.click("Menu")
     player.click("Dark theme")
     assert player.accessibility_violations() == []
+
+
+def test_fields_get_every_key_and_a_refused_move_loses_nothing(player):
+    player.start("kv")
+    player.move("+1 s", "Put c1")
+    player.see(".play-log b", "Move 1: put")
+    player.page.get_by_role("slider", name="Time").press("Home")
+    assert_gets_every_key(player.page.get_by_role("textbox", name="c1 value"))
+    player.move("Put c1")
+    player.see(".play-notice", "at most 40 characters")
+    player.page.get_by_role("slider", name="Time").press("End")
+    player.reload("Move 1: put")
 
 
 def test_reload_keeps_the_tab_the_moves_and_the_moment(player):

@@ -11,6 +11,7 @@ from autograder.catalog import GIVEN, REPOSITORY
 from tests.course.jupyter_lab import TIMEOUT, jupyter_lab, opened
 from tests.course.nbgrader.courses import contents
 from tests.grading.notebook.players import raft_with
+from tests.keyboard import assert_gets_every_key
 
 CELL, CHECK = "%%labfile lock.py", 'check("lock", "acquire_was")'
 LAPTOP_PANE = 647  # pixels of a notebook in a window of 1366 by 768
@@ -171,7 +172,10 @@ def test_a_game_exposes_a_bug_and_replays_after_the_fix(browser, served, expect,
         page.keyboard.press("ArrowRight")
         expect(output).to_contain_text("term 1")
         output.get_by_label("n1 command").click()
-        for key in ("x", "Enter"):
+        assert_gets_every_key(output.get_by_label("n1 command"))
+        page.keyboard.press("Enter")
+        expect(output).to_contain_text("at most 40 characters")
+        for key in ("Control+a", "x", "Enter"):
             page.keyboard.press(key)
         expect(output).to_contain_text("ZeroDivisionError")
         expect(press(output, "Save as a test")).to_contain_text("Saved test_my_game.py")

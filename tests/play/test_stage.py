@@ -9,6 +9,7 @@ import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.play.replay import Question, answer, playable_labs
+from tests.keyboard import assert_gets_every_key
 from tests.mutants.mutants import SOLUTIONS
 from tests.play.games import WAIT, mutant_root
 from tests.report.conftest import Reader, launched
@@ -152,6 +153,94 @@ def test_reset_can_be_undone_and_a_reload_keeps_the_game(stage, address):
     assert stage.text("night") == before
     stage.page.wait_for_function("!player.storeTimer")
     assert stage.open(address).text("night") == before
+
+
+def rewound(stage, address):
+    """Make three moves in `kv`, and return to the first."""
+    stage.open(address, "kv").press("Put c1", "+1 s", "Get c1", "+1 s", "Get c2", "+1 s")
+    stage.type("Home", "Shift+ArrowRight", "ArrowRight")
+    assert "replaces 2 later moves" in stage.text("notice")
+    return stage.page.evaluate("player.game")
+
+
+def refuse_a_move(stage):
+    stage.page.get_by_label("c2 version").fill("v1")
+    stage.press("Put c2")
+    assert "A version is a number" in stage.text("notice")
+
+
+@pytest.mark.parametrize("clicks", [1, 3])
+def test_refused_move_changes_nothing(stage, address, clicks):
+    before = rewound(stage, address)
+    for name, text in {"key": "x", "value": "a", "version": "v1"}.items():
+        stage.page.get_by_label(f"c2 {name}").fill(text)
+    stage.button("Put c2").evaluate("(button, n) => { while (n--) button.click(); }", clicks)
+    stage.settle()
+    assert "A version is a number" in stage.text("notice")
+    assert stage.button("Undo").count() == 0
+    assert stage.page.evaluate("player.game") == before
+    stage.page.wait_for_function("!player.storeTimer")
+    assert stage.open(address, "kv").page.evaluate("player.game") == before
+
+
+def fail_a_replay(stage):
+    stage.page.route("**/", lambda route: route.abort(), times=1)
+    stage.page.evaluate("player.refresh()")  # as after an edit
+    stage.press("Try again")
+
+
+def deliver_files(stage):
+    for count, name in enumerate(["Share this game", "Save as a test"], 1):
+        stage.press(name)
+        stage.page.get_by_text(f"Delivered {count}.").wait_for()
+    stage.press("+1 s")
+    assert "Delivered" not in stage.text("notice")
+
+
+@pytest.mark.parametrize("interrupt", [refuse_a_move, fail_a_replay, deliver_files])
+def test_undo_outlasts_other_notices(stage, address, interrupt):
+    before = rewound(stage, address)
+    stage.press("Get c2", "+1 s")
+    interrupt(stage)
+    stage.press("Undo")
+    assert stage.page.evaluate("player.game") == before
+    assert stage.text("notice").startswith("A new move here replaces")
+
+
+def test_undo_takes_back_several_losses_in_turn(stage, address):
+    before = rewound(stage, address)
+    stage.press("Continue from here", "Reset", "+1 s", "Reset", "Undo", "Undo", "Undo")
+    assert stage.page.evaluate("player.game") == before
+    assert stage.button("Undo").count() == 0
+
+
+def test_undo_ends_when_the_player_plays_on(stage, address):
+    rewound(stage, address)
+    stage.press("Reset", "Get c2")
+    assert stage.text("notice") == ""
+
+
+@pytest.mark.parametrize(("lab", "actor", "count"), [("kv", "c1", 3), ("raft", "n1", 1)])
+def test_fields_get_every_key(stage, address, lab, actor, count):
+    stage.open(address, lab).press("+1 s")
+    stage.page.locator(".play-disc", has_text=actor).click()
+    moment, fields = stage.seconds, stage.page.get_by_role("textbox", name=actor).all()
+    assert len(fields) == count
+    for field in fields:
+        assert_gets_every_key(field)
+        assert stage.text("inspector"), "Escape must not close the node that has the field"
+    assert (stage.seconds, stage.moves, stage.text("run")) == (moment, [], "Run")
+
+
+def test_seed_can_be_typed_while_the_game_runs(stage, address):
+    stage.open(address).press("Run")
+    seed = stage.page.get_by_label("Seed")
+    seed.press("Control+a")
+    stage.page.keyboard.type("1234")
+    stage.page.evaluate("player.extend(player.recording.end + 1e6)")
+    stage.page.keyboard.type("56789\n")
+    stage.settle()
+    assert stage.page.evaluate("player.game.seed") == 123456789
 
 
 def test_quick_clicks_keep_their_order(stage, address):
@@ -308,3 +397,4 @@ def test_shared_file_plays_offline_and_keeps_text_as_text(browser, tmp_path):
         assert (round(shared.seconds), shared.text("actions")) == (2, "")
         assert "</script" in shared.text("row")
         assert watched.page.evaluate("ran") == []
+        assert watched.page.get_by_role("textbox").count() == 0

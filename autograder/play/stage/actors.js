@@ -70,13 +70,14 @@ class ActorView {
   }
 
   /**
-   * Make a button's move. Defaults are read from the picture after the earlier moves, or quick clicks would repeat one.
+   * Make a button's move. One with fields waits for the picture after the earlier moves, which has its defaults, and to
+   * which the game returns if Python refuses the typed text.
    * @param {Button} button
    */
   press({ move, takes_id: takesId = true, arguments: fixed = [], fields = [] }) {
     const inputs = fields.map((field) => this.inputOf(field)), typed = inputs.map((input) => input.value);
     const choose = () => [move, ...(takesId ? [this.id] : []), ...fixed, ...inputs.map((input, n) => typed[n] || input.placeholder)];
-    this.actions.move(choose, typed.includes(""));
+    this.actions.move(choose, fields.length > 0);
   }
 }
 

@@ -11,7 +11,14 @@ const AHEAD = 2.2e6; // microseconds that are recorded beyond the moment on the 
 const RESERVE_SECONDS = 3; // of real time; while time runs, a longer recording is requested when this much is left
 const STORE_MS = 500;
 
-/** @typedef {{showsLastMove?: boolean, goal?: string}} How The moment to show, or a goal whose demonstration replaces the moves. */
+/** @typedef {{text: string, game: Game}} Loss A sentence about a change that removed moves, and the game before it. */
+/** @typedef {{game: Game, recording: Recording, losses: Loss[]}} Snapshot */
+/**
+ * @typedef {object} How
+ * @property {boolean} [showsLastMove] Whether to go to the moment of the last move.
+ * @property {string} [goal] A goal whose demonstration replaces the moves.
+ * @property {Snapshot} [ifRefused] The state to return to if Python refuses the move, or finds no demonstration.
+ */
 
 export class Player {
   /**
@@ -30,12 +37,19 @@ export class Player {
     this.loading = Promise.resolve();
     this.isExtending = false;
     this.demonstrated = ""; // the moves of the last demonstration, as JSON
+    /** @type {Loss[]} The changes that Undo takes back, from the last one on. */
+    this.losses = [];
+    /** @type {Loss | undefined} */
+    this.offeredLoss = undefined;
     /** @type {{recording?: Recording, address?: string, version?: number}} */
     this.inspected = {};
     this.stored = JSON.stringify(this.game);
     this.storeTimer = 0;
     this.questions = new Questions(host, { onSlow: (isSlow) => this.offerStop(isSlow), onError: (error) => this.fail(error) });
-    this.notice = new Notice(); // about the last change
+    // Each kind of notice has its own line, so that none takes the place of another's buttons.
+    this.undoOffer = new Notice();
+    this.problem = new Notice(); // with the last replay
+    this.receipt = new Notice(); // for a delivered file, until time moves
     this.remark = new Notice(); // about the current moment
     this.label = make("div", "play-label");
     this.toolbar = new Toolbar({ restart: (changes) => this.restart(changes), save: () => this.deliver("test"), share: () => this.deliver("page") });
@@ -50,7 +64,7 @@ export class Player {
     });
     this.playhead = this.screen.playhead;
     this.screen.element.prepend(this.label, this.toolbar.element);
-    this.screen.night.after(this.notice.element, this.remark.element);
+    this.screen.night.after(this.problem.element, this.undoOffer.element, this.receipt.element, this.remark.element);
     this.screen.report.after(this.goals.element);
     container.replaceChildren(this.screen.element);
     this.toolbar.draw(this.game, []);
@@ -98,9 +112,9 @@ export class Player {
   move(move) {
     if (this.playhead.glide) this.playhead.pause();
     const { recording, game } = this, { time } = this.playhead, later = this.laterMoves();
-    const moves = [...(recording ? movesUntil(recording, time) : game.moves), move];
-    this.notice.show("");
-    this.change({ ...game, moves, time, horizon: time }, later && `This move has replaced ${later}.`, { showsLastMove: true });
+    const moves = [...(recording ? movesUntil(recording, time) : game.moves), move], ifRefused = this.snapshot();
+    if (recording && !later) this.losses = []; // the player has seen the offer, and plays on
+    this.change({ ...game, moves, time, horizon: time }, later && `This move has replaced ${later}.`, { showsLastMove: true, ifRefused });
   }
 
   laterMoves() {
@@ -126,7 +140,13 @@ export class Player {
     this.goals.choose(goal);
     const hasOwnMoves = countMoves(this.game.moves) && JSON.stringify(this.game.moves) !== this.demonstrated;
     if (!this.screen.isLive) this.showExample("");
-    else this.change(this.game, hasOwnMoves ? "Show me replaces your moves." : "", { goal });
+    else this.change(this.game, hasOwnMoves ? "Show me replaces your moves." : "", { goal, ifRefused: this.snapshot() });
+  }
+
+  /** @returns {Snapshot | undefined} */
+  snapshot() {
+    const { game, recording, losses } = this;
+    return recording && { game, recording, losses };
   }
 
   rest() {
@@ -139,14 +159,23 @@ export class Player {
    * @type {(game: Game, loss: string, how?: How) => void}
    */
   change(game, loss, how) {
-    const before = this.game;
-    const undo = () => {
-      this.rest();
-      this.notice.show("");
-      this.load(before);
-    };
-    if (loss) this.notice.show(loss, { Undo: undo });
+    if (loss) this.losses = [...this.losses, { text: loss, game: this.game }];
     this.load(game, how);
+  }
+
+  /** @param {Loss} loss */
+  undo(loss) {
+    this.rest();
+    this.losses = this.losses.slice(0, this.losses.indexOf(loss));
+    this.offerUndo();
+    this.load(loss.game);
+  }
+
+  offerUndo() {
+    const loss = this.losses.at(-1);
+    if (loss === this.offeredLoss) return; // an unchanged button keeps the focus
+    this.offeredLoss = loss;
+    this.undoOffer.show(loss?.text ?? "", loss && { Undo: () => this.undo(loss) });
   }
 
   // ---- recordings ----
@@ -171,7 +200,7 @@ export class Player {
     /** @type {Record<string, () => void>} */
     const actions = { "Try again": () => this.load(game) };
     if (game.moves.length) actions["Remove the last move"] = () => this.change(shorter, "Removed the last move.", { showsLastMove: true });
-    this.notice.show(`${error.message} Your moves are kept.`, actions, "problem");
+    this.problem.show(`${error.message} Your moves are kept.`, actions);
   }
 
   /** @type {(game: Game, how?: How) => Promise<void>} */
@@ -183,12 +212,14 @@ export class Player {
     return (this.loading = question.then(async (recording) => {
       if (version === this.questions.version) this.setBusy(false);
       if (recording) await this.receive(recording, how);
+      if (!this.playhead.isWaiting) this.offerUndo(); // not earlier, because a refused change loses nothing
     }));
   }
 
   /** @type {(recording: Recording, how: How) => Promise<void>} */
-  async receive(recording, { showsLastMove, goal }) {
+  async receive(recording, { showsLastMove, goal, ifRefused }) {
     const { seed, options, moves, marks, begin, end, stop, notice } = recording, { game } = this;
+    if (notice && ifRefused) return this.refuse(notice, ifRefused);
     if (stop?.kind === "stub" && end - begin < recording.latency && !countMoves(moves.slice(0, marks.length))) {
       return this.showExample(stop.headline, recording);
     }
@@ -196,15 +227,21 @@ export class Player {
     const time = isDemonstration ? begin : showsLastMove ? Math.max(lastMove, game.time) : game.time;
     this.game = { seed, options, moves, time, horizon: isDemonstration ? end : Math.max(game.horizon, time, lastMove) };
     this.show(recording);
-    if (notice) this.notice.show(notice, {}, "problem");
+    if (notice) this.problem.show(notice);
     if (isDemonstration) this.demonstrated = JSON.stringify(moves);
     if (isDemonstration && !prefersStillness()) this.playhead.run(end);
   }
 
+  /** @type {(reason: string, before: Snapshot) => void} */
+  refuse(reason, { game, recording, losses }) {
+    Object.assign(this, { game, losses });
+    this.show(recording);
+    this.problem.show(reason);
+  }
+
   beginVersion() {
     this.recording = undefined;
-    this.notice.clear("problem");
-    this.remark.show("");
+    for (const notice of [this.problem, this.receipt, this.remark]) notice.show("");
     this.setBusy(true);
     return ++this.questions.version;
   }
@@ -261,7 +298,7 @@ export class Player {
     // A failed game lasts a little longer than its failure, which the test must repeat.
     const last = recording?.stop && horizon >= recording.end ? horizon + recording.latency : horizon;
     const file = await this.ask({ wants, moves: recording ? movesUntil(recording, last) : this.game.moves });
-    if (file) this.notice.show(await this.host.deliver(file, wants));
+    if (file) this.receipt.show(await this.host.deliver(file, wants), {}, `at ${this.playhead.time}`);
   }
 
   // ---- following the stage ----
@@ -270,6 +307,7 @@ export class Player {
     const { reel, time, horizon } = this.playhead, { recording } = this;
     this.toolbar.element.hidden = Boolean(reel) && !this.screen.isLive;
     if (reel) this.goals.draw(reel.recording, time, this.screen.isLive);
+    if (this.receipt.key && this.receipt.key !== `at ${time}`) this.receipt.show("");
     if (!recording) return;
     // A failure can end the recording early, and then the game still has the horizon that a fix returns to.
     this.game = { ...this.game, time, horizon: Math.max(this.game.horizon, horizon) };

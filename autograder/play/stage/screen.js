@@ -152,8 +152,9 @@ export class Screen {
   /** @param {KeyboardEvent} event */
   onKey(event) {
     const { playhead } = this, { reel, time, horizon } = playhead, target = /** @type {HTMLElement} */ (event.target);
+    if (target.matches("input:not([type=range])")) return;
     if (event.key === "Escape") return this.deselect();
-    const hasOwnKeys = target.matches("select, input:not([type=range]), .play-table, .play-lines");
+    const hasOwnKeys = target.matches("select, .play-table, .play-lines");
     if (!reel || hasOwnKeys || event.ctrlKey || event.metaKey || event.altKey) return;
     const ends = reel.marks.map((mark) => mark.end), { begin } = reel.recording;
     /** @type {Record<string, (() => void) | undefined>} */

@@ -1,4 +1,4 @@
-// The controls of a whole game, above the stage, and the line of notices below it.
+// The controls of a whole game, above the stage, and a line for notices below it.
 /** @import { Game, Options, Recording } from "./types.js" */
 import { make, makeButton, setAttributes, setChildren } from "./html.js";
 
@@ -10,6 +10,7 @@ export class Toolbar {
     /** @type {Map<string, HTMLSelectElement>} */
     this.menuOf = new Map();
     this.seed = setAttributes(make("input"), { type: "number", min: 0, max: 999_999_999, required: true });
+    this.drawnSeed = NaN;
     this.seed.onchange = () => this.seed.reportValidity() && restart({ seed: this.seed.valueAsNumber });
     const seed = setAttributes(make("label", "play-seed", "Seed", this.seed), { title: "Another seed gives other timeouts and delays." });
     const buttons = [makeButton("Reset", () => restart({})), makeButton("Save as a test", save), makeButton("Share this game", share)];
@@ -18,7 +19,9 @@ export class Toolbar {
 
   /** @type {(game: Game, offered: Recording["offered"]) => void} */
   draw(game, offered) {
-    this.seed.value = String(game.seed);
+    // A running game is drawn again with each longer recording, while the player may be typing another seed.
+    if (!this.seed.matches(":focus") || game.seed !== this.drawnSeed) this.seed.value = String(game.seed);
+    this.drawnSeed = game.seed;
     setChildren(this.menus, offered.map(({ name, choices }) => {
       const menu = this.menuOf.get(name) ?? make("select", "play-button", ...choices.map(([, label]) => make("option", "", label)));
       this.menuOf.set(name, setAttributes(menu, { "aria-label": name }));
