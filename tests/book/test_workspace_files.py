@@ -228,6 +228,18 @@ def test_an_own_module_is_imported_exported_and_removed(tab, tmp_path):
         assert tab.saved("kv/Util.py") == expected
 
 
+def test_a_removed_module_is_restored_after_a_reload(tab):
+    tab.upload({"util.py": TEXT.encode()})
+    tab.click("Import selected files")
+    for label in ("util.py", "Versions", "Remove this module"):
+        tab.click(label)
+    tab.page.reload()
+    assert versions(tab) == [STUB[SERVER], TEXT]
+    tab.click("Restore this module")
+    assert (tab.saved("kv/util.py"), tab.saved(SERVER)) == (TEXT, None)
+    assert "util.py" in tab.text("#file-tabs")
+
+
 def test_unexported_work_asks_for_persistence_and_then_for_an_export(tab, tmp_path):
     page, reminder = tab.page, tab.page.locator("#reminder")
     assert "may erase your work" in tab.text("#backup")

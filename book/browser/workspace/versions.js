@@ -4,7 +4,7 @@ import { stubOf, textOf } from "../editors.js";
 import { setStatus } from "../python.js";
 import { loadRecord, recordNames, saveFile, saveRecord, VERSIONS } from "../storage.js";
 import { openDialog, primaryButton } from "./dialog.js";
-import { baseName, count } from "./lab.js";
+import { baseName, count, lab } from "./lab.js";
 
 const MOST = 30, RECENT = 10; // versions per file, and how many of the latest are never thinned out
 const INTERVAL_MS = 5 * 60_000; // between versions while the reader types
@@ -12,6 +12,7 @@ const LARGE_DELETION = 200; // characters
 
 // A version's name starts with its time, so that sorting the names puts the oldest first.
 const namesOf = (file) => recordNames(VERSIONS).filter((name) => name.endsWith(` ${file}`));
+const fileOf = (name) => name.slice(name.indexOf(" ") + 1);
 const timeOf = (name) => Number.parseInt(name.slice(VERSIONS.length));
 
 // Remove the version that is closest in time to its neighbors, so that the rest still span the whole work.
@@ -44,23 +45,34 @@ export function replaceFile(file, text, reason) {
   storeText(file, text);
 }
 
+// Return the last version of each module that the reader has removed from this lab, because it may have no tab.
+function removedModules() {
+  const files = [...new Set(recordNames(VERSIONS).map(fileOf))];
+  return files.filter((file) => file.startsWith(`${lab.lab}/`) && textOf(file) === undefined).map((file) => namesOf(file).at(-1));
+}
+
 export function showVersions(file) {
   const format = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
-  const versions = namesOf(file).reverse().map((name) => [name, loadRecord(name)]).filter(([, record]) => typeof record?.text === "string")
-    .map(([name, { text, reason }]) => ({ text, label: `${format.format(timeOf(name))}, ${reason} (${count(text.trimEnd().split("\n").length, "line")})` }));
-  versions.push({ text: stubOf(file), label: stubOf(file) === undefined ? "No file" : "The original stub" });
+  const load = (names, describe) => names.map((name) => [name, loadRecord(name)]).filter(([, record]) => typeof record?.text === "string")
+    .map(([name, { text, reason }]) => ({ target: fileOf(name), text, label: `${describe(name, reason)} (${count(text.trimEnd().split("\n").length, "line")})` }));
+  const versions = [
+    ...load(namesOf(file).reverse(), (name, reason) => `${format.format(timeOf(name))}, ${reason}`),
+    { target: file, text: stubOf(file), label: stubOf(file) === undefined ? "No file" : "The original stub" },
+    ...load(removedModules().filter((name) => fileOf(name) !== file), (name) => `The removed module ${baseName(fileOf(name))}`),
+  ];
   const choice = select("Version", versions.map(({ label }) => label)), preview = Object.assign(element("pre", "preview"), { tabIndex: 0 });
   choice.size = Math.min(6, Math.max(2, versions.length));
   choice.selectedIndex = 0;
   const showPreview = () => {
-    const { text } = versions[choice.selectedIndex];
-    preview.textContent = text ?? "You can undo a removal only until you leave this page.";
-    restore.textContent = text === undefined ? "Remove this module" : "Restore this version";
+    const { target, text } = versions[choice.selectedIndex];
+    preview.textContent = text ?? "The Versions of any file in this lab can bring the module back.";
+    restore.textContent = text === undefined ? "Remove this module" : `Restore this ${target === file ? "version" : "module"}`;
   };
   choice.addEventListener("change", showPreview);
   const restore = primaryButton("Restore this version", () => {
-    replaceFile(file, versions[choice.selectedIndex].text, "before a restore");
-    setStatus(textOf(file) === undefined ? `Removed ${baseName(file)}.` : `Restored ${baseName(file)}. The text that it replaced is under Versions.`);
+    const { target, text } = versions[choice.selectedIndex], kept = textOf(target) === undefined ? "" : " The text that it replaced is under Versions.";
+    replaceFile(target, text, "before a restore");
+    setStatus(text === undefined ? `Removed ${baseName(target)}.` : `Restored ${baseName(target)}.${kept}`);
     dialog.close();
   });
   showPreview();
