@@ -16,7 +16,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.catalog import GIVEN, NO_CAP, REPOSITORY
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import parse_plan
@@ -162,6 +162,7 @@ class _Reporter:
         self._figures = figures
         self._send = send
         self._remaining = 0  # planned tests without a result
+        self._cap: float = NO_CAP
         self._has_stopped = False
         self._advice: set[str] = set()
 
@@ -197,8 +198,8 @@ class _Reporter:
         match msgspec.json.decode(line, type=Event):
             case Refused(reason):
                 self._send("text", reason)
-            case Planned(tests):
-                self._remaining = len(tests)
+            case Planned(tests, safety_cap=cap):
+                self._remaining, self._cap = len(tests), cap
                 self._send("planned", str(len(tests)))
             case Decided(verdict, _, output) if not self._has_stopped:
                 self._send("result", msgspec.json.encode(self._describe(verdict, output)).decode())
@@ -232,6 +233,7 @@ class _Reporter:
             "problem": self._describe_problem(verdict, fields),
             "details": fields.get("details", ""),
             "breaks": sum_up(self._lab, [verdict], []).broken_guarantees,
+            "cap": self._cap if self._cap < NO_CAP else None,
             "findings": describe_findings([verdict]),
             "state": "" if verdict.state == NOT_RECORDED else block(verdict.state, MAX_EVIDENCE),
             "notice": DIFFERS if verdict.state == DIFFERS else "",

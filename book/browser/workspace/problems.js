@@ -21,6 +21,7 @@ import { count, lab } from "./lab.js";
  * @property {string} [observed]
  * @property {Problem} [problem]
  * @property {string[]} [breaks]
+ * @property {number | null} [cap] The highest percentage of the lab's points that a program gets if it `breaks` a guarantee.
  * @property {Record<string, string>} [findings]
  */
 
@@ -79,11 +80,13 @@ export function markProblem(selected) {
 }
 
 /**
- * Return the text that follows a score, such as "; breaks mutual exclusion", or "".
+ * Return the text that follows a score, such as "; breaks mutual exclusion, which caps the lab at 80%", or "".
  * @param {Result[]} results
  */
 export function describeBroken(results) {
   const names = [...new Set(results.flatMap(({ breaks }) => breaks ?? []))], more = names.splice(MOST_GUARANTEES).length;
-  if (more) return `; breaks ${names.join(", ")} and ${count(more, "more guarantee")}`;
-  return names.length ? `; breaks ${names.join(" and ")}` : "";
+  if (!names.length) return "";
+  const broken = more ? `${names.join(", ")} and ${count(more, "more guarantee")}` : names.join(" and ");
+  const cap = results.map((result) => result.cap).find(Number.isFinite);
+  return `; breaks ${broken}${cap === undefined ? "" : `, which caps the lab at ${cap}%`}`;
 }
