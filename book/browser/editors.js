@@ -96,13 +96,27 @@ export function createEditor({ text, label, onEdit, onRun }) {
       EditorView.contentAttributes.of({ "aria-label": `${label}; press Escape, then Tab to leave`, tabindex: "0" }),
     ],
   });
+  // Sphinx does not recognize the editor as a text field, and would take "/", Escape and the arrow keys for its shortcuts.
+  view.dom.addEventListener("keydown", (event) => event.ctrlKey || event.metaKey || event.stopPropagation());
   const keys = note(`${onEdit ? "Ctrl+Enter (⌘Enter on a Mac) runs. Tab completes." : "This file is provided, and read-only."} Escape, then Tab leaves the editor.`);
   return { view, markLines: (lines) => ran.mark(view, lines), box: element("div", "live-editor", view.dom, syntax.message, keys) };
 }
 
-// Select a range of an editor's text, and scroll it to the middle or the start.
-export const revealRange = (view, anchor, head, y = "center") =>
-  view.dispatch({ selection: { anchor, head }, effects: bundle.EditorView.scrollIntoView(anchor, { y }) });
+// Scroll a position to the middle or the start.
+export const revealPosition = (view, position, y = "center") => view.dispatch({ effects: bundle.EditorView.scrollIntoView(position, { y }) });
+
+// Put the cursor at a position, and scroll there. Only the reader selects text, because the next key replaces it.
+export function moveCursor(view, position, y) {
+  view.dispatch({ selection: { anchor: position } });
+  revealPosition(view, position, y);
+}
+
+// Replace an editor's text. A selection would grow to all of the new text, so it first shrinks to a cursor.
+export function replaceText(view, text) {
+  const { doc, selection: { main: { head } } } = view.state, insert = view.state.toText(text);
+  view.dispatch({ selection: { anchor: head } });
+  view.dispatch({ changes: { from: 0, to: doc.length, insert }, selection: { anchor: Math.min(head, insert.length) } });
+}
 
 // Scroll a range of lines to the middle, without moving the cursor. The line `focus` is visible even if they don't fit.
 export function revealLines(view, [first, last], focus) {

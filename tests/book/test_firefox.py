@@ -47,10 +47,16 @@ def firefox(tmp_path):
 
 @pytest.mark.nightly
 def test_first_lab(firefox, address):
+    from marionette_driver.keys import Keys
+
     def type_over_stub(name, text):
         line = f"//*[contains(@class, 'cm-activeLine') and contains(., '{name} is not')]"
         firefox.find_element("xpath", line)
-        firefox.actions.sequence("key", "keyboard").send_keys(text).perform()
+        firefox.execute_script(
+            "document.querySelector('#editors > :not([hidden]) .cm-content').focus()"
+        )
+        keys = firefox.actions.sequence("key", "keyboard")
+        keys.key_down(Keys.SHIFT).send_keys(Keys.END).key_up(Keys.SHIFT).send_keys(text).perform()
 
     def run():
         firefox.find_element(CSS, "#run").click()

@@ -21,6 +21,7 @@ from book.programs.puzzles import several_servers, single_server
 from tests.book.figures import LOOKS, opened, violations
 from tests.book.site import BOOK
 from tests.explorer.conftest import frozen_heap
+from tests.keyboard import PRINTABLE
 from tests.report.conftest import Reader
 
 __all__ = ["frozen_heap"]  # a fixture
@@ -229,6 +230,8 @@ def test_shared_link_replays_the_solution(browser, tmp_path):
         result, link = shown.locator(PROMPT).text_content(), shown.locator("input").input_value()
         assert result.endswith("Can you do it with 1?")
         assert link.endswith("#puzzle-double_charge-xdxdd")
+        page.keyboard.type(PRINTABLE)  # into the link's field, which is read-only
+        assert shown.locator("input:focus").input_value() == link
         page.goto("about:blank")
         page.clock.install()
         page.goto(link)

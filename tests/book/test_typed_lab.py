@@ -74,7 +74,8 @@ class Typist:
         page.wait_for_timeout(300)
 
     def fill_in(self, method):
-        self.tab.click("lock.py")  # selects the first stub
+        self.tab.click("lock.py")  # goes to the first stub
+        self.tab.select_line()
         stub = f'raise NotImplementedError("Lock.{method} is not implemented")'
         type_file(self, BODIES[method])
         self.text = self.text.replace(stub, indent(BODIES[method], " " * 8).lstrip())

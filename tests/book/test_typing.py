@@ -214,6 +214,7 @@ def test_help_from_the_real_python(session):
         page.locator(selector, has_text=text).wait_for(timeout=PYTHON_TIMEOUT)
 
     tab.enter("kv.html")
+    tab.select_line()
     page.keyboard.type("await self.cal")
     shown(".cm-completionInfo", "Send a request to another node")
     assert tab.text(".cm-completionLabel") == "call"

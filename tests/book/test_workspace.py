@@ -44,9 +44,10 @@ def test_from_the_front_page_through_the_first_lab(session, browser, address, tm
     tab.open("intro.html")
     page.locator("article a[href='workspace-first.html']").first.click()
     tab.editor.wait_for()
-    assert tab.selection().startswith('raise NotImplementedError("EchoNode.echo')
+    assert tab.cursor_line().startswith('raise NotImplementedError("EchoNode.echo')
     line = page.locator(".cm-activeLine").bounding_box()
     assert 0 < line["y"] < 700
+    tab.select_line()
     page.keyboard.type(ECHO)
     page.keyboard.press("Control+Enter")
     assert tab.finish() == PASSED
@@ -54,12 +55,14 @@ def test_from_the_front_page_through_the_first_lab(session, browser, address, tm
 
     page.get_by_role("link", name="Next: Challenge 2").click()
     page.get_by_role("textbox", name="unique_ids.py").wait_for()
+    tab.select_line()
     page.keyboard.type(UNIQUE_IDS[0])
     page.reload()  # keeps the step and the code
     tab.editor.wait_for()
     assert tab.text("#progress") == "2 of 5 tests passed (2 old)"
     tab.click("unique_ids.py")
-    assert "UniqueIds.generate" in tab.selection()
+    assert "UniqueIds.generate" in tab.cursor_line()
+    tab.select_line()
     page.keyboard.type(UNIQUE_IDS[1])
     assert tab.run() == PASSED
     assert "You finished the lab." in tab.text("#finished")
@@ -118,7 +121,7 @@ def _stub_fails_with_links(tab):
     assert page.locator("#details :is(.field, iframe)").count() == 0
     tab.click("clerk.py")
     page.locator("#details .observed button").first.click()
-    assert "KVServer.__init__" in tab.selection()
+    assert "KVServer.__init__" in tab.cursor_line()
     tab.click("Rule 2: Conditional puts")
     assert "A rejected put changes nothing" in tab.text("#step .revealed[open]")
     tab.show("tests")
@@ -134,7 +137,7 @@ def _forgotten_await_is_located(tab):
     line = before.count("\n") + 1
     assert tab.text("#tests-pane").count(f"{CLERK}:{line}: self.call() was never awaited") == 1
     tab.click(f"{CLERK}:{line}")
-    assert tab.selection().startswith("self._node.call(")
+    assert tab.cursor_line().startswith("self._node.call(")
 
 
 def _infinite_loop_is_located(tab):
@@ -142,7 +145,7 @@ def _infinite_loop_is_located(tab):
     tab.show("step")
     tab.run("Check put_and_get")
     tab.page.locator("#details .observed button").first.click()
-    assert tab.selection() == "while True: pass"
+    assert tab.cursor_line() == "while True: pass"
 
 
 def _solution_passes_and_prints(tab):
@@ -183,7 +186,7 @@ def _failure_is_drawn_and_repeated(tab):
     assert round(frame.bounding_box()["width"]) == page.viewport_size["width"]
     frame.content_frame.locator(".run-ran button").click()
     page.get_by_role("textbox", name=CLERK).wait_for()
-    assert "self._node.call(" in tab.selection()
+    assert "self._node.call(" in tab.cursor_line()
     assert page.locator(".full-window").count() == 0
 
 
@@ -246,11 +249,13 @@ def test_debugging_without_a_terminal(session):
 
 
 def _advice_appears_once_on_a_pass(tab):
+    tab.select_line()
     tab.page.keyboard.insert_text(f"import time; time.sleep(0.001); {ECHO}")
     assert tab.run() == PASSED
     assert tab.text("#tests-pane").count("time.sleep()") == 1
     tab.page.locator("#advice button").click()
-    tab.page.keyboard.insert_text(ECHO)  # replaces the line that the link selected
+    tab.select_line()
+    tab.page.keyboard.insert_text(ECHO)
     assert tab.run() == PASSED
     assert tab.text("#advice") == ""
 

@@ -70,7 +70,7 @@ def test_lab_pages_lead_to_the_step(tab):
     tab.page.get_by_role("link", name="Run it in the workspace").nth(1).click()
     tab.editor.wait_for()
     assert tab.text("#step h2").startswith("Step 3A.2")
-    assert "Raft.request_vote" in tab.selection()
+    assert "Raft.request_vote" in tab.cursor_line()
     tab.click("messages.py")
     before = tab.editor.inner_text()
     tab.page.keyboard.type("read-only")
@@ -88,8 +88,7 @@ def test_a_reload_keeps_the_file_and_the_cursor(tab):
     tab.click("clerk.py")
     tab.page.keyboard.insert_text("# before")
     tab.page.reload()
-    tab.editor.wait_for()
-    tab.page.keyboard.type(", after")
+    tab.editor.press_sequentially(", after")
     assert "# before, after" in tab.saved(CLERK)
 
 

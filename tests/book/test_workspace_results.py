@@ -101,13 +101,13 @@ def test_the_clearest_problem_is_shown_with_its_own_rule(tab):
         problem = {"title": title, "preference": [0, rank, events]}
         problem |= {"atFault": f"<c{events}>", "rule": {"lab": "lock", "key": "6"}}
         problem |= {"code": "await self.clerk.put()", "steps": "1. c1 calls release"}
-        return {"verdict": "FAIL", "problem": problem, "breaks": ["safety"]}
+        return {"verdict": "FAIL", "problem": problem, "breaks": ["safety"], "cap": 70}
 
     names = tab.page.locator("#test-list code").all_text_contents()[1:4]
     failures = failure("Stall", 2, 1), failure("Unsafe", 0, 9), failure("Unsafe", 0, 5)
     tab.page.evaluate("(each) => (records = each)", dict(zip(names, failures, strict=True)))
     tab.run()
-    assert tab.text("#summary").endswith("tests passed; breaks safety")
+    assert tab.text("#summary").endswith("tests passed; breaks safety, which caps the lab at 70%")
     assert tab.page.locator("#problems b").all_inner_texts() == ["✗ Unsafe", "✗ Stall"]
     assert not tab.page.locator("#test-list").is_visible()
     assert "<c5>" in tab.text("#details")
@@ -166,7 +166,7 @@ def test_a_failed_task_comes_first_and_its_frames_are_links(tab):
     links = tab.page.locator("#details .frames button")
     assert links.all_inner_texts() == ["lock/lock.py:3", "lock/lock.py:1"]
     links.last.click()
-    assert tab.selection() == "from . import util"
+    assert (tab.cursor_line(), tab.selection()) == ("from . import util", "")
 
 
 def test_an_edit_during_a_run_earns_nothing_until_it_is_undone(tab):

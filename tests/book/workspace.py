@@ -41,6 +41,19 @@ class Workspace(Session):
     def selection(self) -> str:
         return self.page.evaluate("String(getSelection())")
 
+    def cursor_line(self) -> str:
+        """Return the code in the cursor's line."""
+        return self.editor.locator(".cm-activeLine").text_content().strip()
+
+    def select_line(self) -> None:
+        """Select the rest of the cursor's line, even if it wraps, so that typing replaces it."""
+        line = self.cursor_line()
+        self.editor.focus()
+        for _ in range(3):
+            if self.selection() != line:
+                self.page.keyboard.press("Shift+End")
+        assert self.selection() == line
+
     def saved(self, file: str) -> str | None:
         return self.page.evaluate("(file) => localStorage.getItem(`course/${file}`)", file)
 

@@ -325,6 +325,15 @@ def test_true_scale_spaces_rows_by_time(reader: Reader) -> None:
         assert float(watched.page.locator(LIVE).get_attribute("height") or 0) > float(height or 0)
 
 
+def test_filters_get_their_keys(reader: Reader) -> None:
+    with reader.opens(draw(scenes.stale_read()).page()) as watched:
+        watched.show_all()
+        menu = watched.page.get_by_role("combobox", name="key")
+        for key, value in ("ArrowDown", "x"), ("ArrowUp", ""), ("y", "y"):
+            menu.press(key)
+            assert menu.input_value() == value
+
+
 def test_filters_keep_matching_rows(reader: Reader) -> None:
     with reader.opens(draw(scenes.stale_read()).page()) as watched:
         watched.show_all()

@@ -15,6 +15,7 @@ from autograder.report.logs.text import Log, log_lines
 from autograder.verdict import Verdict
 from labs.node.hosts import limits
 from labs.node.hosts.control import Note
+from tests.keyboard import assert_gets_every_key
 from tests.report.conftest import Reader
 
 HOSTILE = "</script><img src=x onerror=hacked(1)>"
@@ -66,6 +67,11 @@ def test_a_page_over_the_limit_omits_the_middle(monkeypatch: pytest.MonkeyPatch)
     html = log_page(long_log(30), "run.log")
     assert "20 lines in the middle of the run are omitted. run.log has all of them." in html
     assert [n for n in range(30) if f"line {n};" in html] == [*range(5), *range(25, 30)]
+
+
+def test_the_search_field_gets_every_key(reader: Reader) -> None:
+    with reader.opens(log_page(long_log(10), "run.log")) as watched:
+        assert_gets_every_key(watched.page.get_by_label("Search the log"), keeps_escape=False)
 
 
 def test_a_long_page_is_searched_and_filtered_by_keyboard(reader: Reader) -> None:

@@ -36,8 +36,9 @@ course reaches the others months later. The steps are those of `autograder/steps
 - Its approach is shown in place or as its first hint. The switch is that of `book/tooling/modes.py`.
 - Its rules are those that the page quotes, followed by the others that its tests cite with `@enforces`.
 - It opens the first of its files.
-- It selects the first unfinished method that its text names. In a newly opened file, failing that, it
-  selects the first unfinished one. After a reload, the cursor returns to its place instead.
+- It puts the cursor at the first unfinished method that its text names or, in a newly opened file, at the
+  first unfinished one. After a reload, the cursor returns to its place instead. The page never selects
+  code, and opening a step does not focus the editor, so a stray key changes nothing.
 - Its cells with the tag `demo` get a button, and one with the tag `play` becomes a button that opens
   the Play tab. Other cells are left out.
 

@@ -1,6 +1,7 @@
-// The right column: a tab and an editor for each file. Every edit is saved at once.
+// The right column: a tab and an editor for each file. Every edit is saved at once, so an editor gets the focus only when
+// the reader asks for code: with a file's tab, or a link to a line.
 import { button, element } from "../dom.js";
-import { createEditor, linesInView, revealLines, revealRange, stubOf, textOf } from "../editors.js";
+import { createEditor, linesInView, moveCursor, replaceText, revealLines, revealPosition, stubOf, textOf } from "../editors.js";
 import { setStatus } from "../python.js";
 import { loadRecord, onChange, RESULTS, savedFiles, saveRecord } from "../storage.js";
 import { baseName, byId, lab } from "./lab.js";
@@ -48,7 +49,7 @@ function createFileEditor(file) {
     if (event && hasTyped) keepVersion(file, shown, "before another tab changed it");
     if (event) setStatus(`${baseName(file)} was changed in another tab. This tab shows the same text now.`);
     shown = contents(file);
-    editor.view.dispatch({ changes: { from: 0, to: editor.view.state.doc.length, insert: shown } });
+    replaceText(editor.view, shown);
     isFollowing = hasTyped = false;
   });
   return editor;
@@ -64,12 +65,12 @@ function tabOf(file) {
   return opened.get(file);
 }
 
-// Select the file's first unfinished stub or, with `names`, the one that they mention first.
-function selectStub(view, names) {
+// Go to the file's first unfinished stub or, with `names`, to the one that they mention first.
+function goToStub(view, names) {
   const stubs = [...view.state.doc.toString().matchAll(UNFINISHED)];
   const named = names?.map((name) => stubs.find(([, stub]) => stub === name || stub.endsWith(`.${name}`)));
   const stub = (named ?? stubs).find(Boolean);
-  if (stub) revealRange(view, stub.index, stub.index + stub[0].length);
+  if (stub) moveCursor(view, stub.index);
 }
 
 // Show a file and return its view.
@@ -84,7 +85,7 @@ function showFile(file) {
     if (editor) editor.box.hidden = name !== file;
   }
   entry.tab.scrollIntoView({ block: "nearest", inline: "nearest" });
-  if (isNew) selectStub(entry.editor.view);
+  if (isNew) goToStub(entry.editor.view);
   if (isNew) markFile(file);
   return entry.editor.view;
 }
@@ -92,7 +93,7 @@ function showFile(file) {
 // A file opens where the reader left it. Pressing its tab again goes to its next unfinished stub.
 function pressTab(file) {
   const isAgain = file === current, view = showFile(file);
-  if (isAgain) selectStub(view);
+  if (isAgain) goToStub(view);
   view.focus();
 }
 
@@ -105,7 +106,7 @@ export function setUpFiles(run) {
     const view = opened.get(current)?.editor.view;
     if (!view || document.body.dataset.pane !== "code") return;
     if (marked.includes(unrevealed)) revealFunction(unrevealed);
-    else revealRange(view, view.state.selection.main.anchor, view.state.selection.main.head);
+    else revealPosition(view, view.state.selection.main.head);
   });
 }
 
@@ -114,23 +115,20 @@ export function showFilesOf(step, names) {
   const files = step.page_files.length ? step.page_files : lab.files;
   for (const [file, { tab }] of opened) tab.hidden = !files.includes(file) && stubOf(file) !== undefined;
   const view = showFile(step.files[0] ?? (files.includes(current) ? current : files[0]));
-  selectStub(view, names);
-  return view;
+  goToStub(view, names);
 }
 
 export function saveCursor(step) {
-  const { doc, selection: { main: { anchor, head } } } = opened.get(current).editor.view.state;
-  saveRecord(CURSOR, { step: step.id, file: current, length: doc.length, anchor, head });
+  const { doc, selection: { main: { head } } } = opened.get(current).editor.view.state;
+  saveRecord(CURSOR, { step: step.id, file: current, length: doc.length, head });
 }
 
 // Return to the place where the reader left this step, unless the file has changed since.
 export function restoreCursor({ id, aliases }) {
-  const { step, file, length, anchor, head } = loadRecord(CURSOR) ?? {};
-  const isInside = (position) => Number.isInteger(position) && position >= 0 && position <= length;
-  if (![id, ...aliases].includes(step) || !opened.has(file) || length !== contents(file).length || ![anchor, head].every(isInside)) return;
-  const view = showFile(file);
-  revealRange(view, anchor, head);
-  if (document.body.dataset.pane !== "play") view.focus();
+  const { step, file, length, head } = loadRecord(CURSOR) ?? {};
+  const isInside = Number.isInteger(head) && head >= 0 && head <= length;
+  if (![id, ...aliases].includes(step) || !opened.has(file) || length !== contents(file).length || !isInside) return;
+  moveCursor(showFile(file), head);
 }
 
 const markedIn = (file) => marked.filter((each) => each.file === file);
@@ -172,6 +170,6 @@ export function goToLine(file, number) {
   unrevealed = undefined;
   showPane("code");
   const view = showFile(file), { doc } = view.state, line = doc.line(Math.max(1, Math.min(number, doc.lines)));
-  revealRange(view, line.from + Math.max(0, line.text.search(/\S/)), line.to);
+  moveCursor(view, line.from + Math.max(0, line.text.search(/\S/)));
   view.focus();
 }

@@ -30,8 +30,7 @@ function open(next) {
   saveRecord(LAST_STEP, step.id);
   showStep(step, runTests);
   showTestsOf(step);
-  const editor = showFilesOf(step, namesInStep());
-  if (!isPlaying()) editor.focus(); // or a key that is meant for the game would replace the selected stub
+  showFilesOf(step, namesInStep());
 }
 
 function initialStep() {

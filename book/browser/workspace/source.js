@@ -1,5 +1,5 @@
 // The source of a test, in its whole module, which also has its helpers.
-import { allFiles, createEditor, revealRange } from "../editors.js";
+import { allFiles, createEditor, moveCursor } from "../editors.js";
 import { callPython, setStatus } from "../python.js";
 import { openDialog } from "./dialog.js";
 import { lab } from "./lab.js";
@@ -12,8 +12,7 @@ export async function showSource(name) {
     const [file, text, line] = JSON.parse(message);
     const { box, view } = createEditor({ text, label: `${file}, read-only`, onEdit: undefined, onRun: () => {} });
     openDialog(`${file}:${line}`, [box]).classList.add("source");
-    const { from } = view.state.doc.line(line);
-    revealRange(view, from, from, "start");
+    moveCursor(view, view.state.doc.line(line).from, "start");
     view.focus();
   };
   const request = JSON.stringify({ lab: lab.lab, names: [name], source: true });
