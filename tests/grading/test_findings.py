@@ -147,3 +147,4 @@ def test_the_workspace_gets_a_second_result_for_the_test_that_pays(root):
     assert [each["verdict"] for each in results] == ["PASS", "PASS", "FAIL", "FAIL"], done.stderr
     assert results[-1]["name"] == OTHERS[0]
     assert results[-1]["breaks"] == ["atomic output"]
+    assert results[-1]["cap"] == 80
