@@ -10,7 +10,7 @@ from typing import Any
 from autograder.cluster import seeds
 from autograder.cluster.context import Endpoint
 from autograder.cluster.crash_points import FileRule
-from autograder.cluster.errors import HarnessFault, Unsupported
+from autograder.cluster.errors import HarnessFault, NodeFault, Unsupported
 from autograder.cluster.member import Member, Program
 from autograder.cluster.replay import Loop
 from autograder.cluster.sessions import Session, decode_result
@@ -266,18 +266,27 @@ class Cluster(Simulation):
 
         Raises:
             Unsupported: If the node has no process of its own, or the system denies access.
+            NodeFault: If its process has died.
         """
         if member.handle is None or member.handle.pid is None:
             raise Unsupported("measuring a node's memory requires --host process")
         import psutil  # unavailable in a browser
 
-        process = psutil.Process(member.handle.pid)
         try:
-            if psutil.LINUX:
-                return sum(region.anonymous + region.swap for region in process.memory_maps())
-            return int(process.memory_full_info().uss)
-        except psutil.AccessDenied:  # as on macOS
-            raise Unsupported("on this system, only root can measure a process's memory") from None
+            process = psutil.Process(member.handle.pid)
+            if not psutil.LINUX:
+                return int(process.memory_full_info().uss)
+            if regions := process.memory_maps():  # a dying process has none
+                return sum(region.anonymous + region.swap for region in regions)
+        except psutil.AccessDenied:  # as on macOS, or for a dead process
+            if not psutil.LINUX or psutil.Process(member.handle.pid).memory_info().vms:
+                raise Unsupported(
+                    "on this system, only root can measure a process's memory"
+                ) from None
+        except psutil.NoSuchProcess:
+            pass
+        member.handle.note_death()
+        raise NodeFault(member.id, "its process died before its memory was measured")
 
     async def call(
         self, dest: str | Member, body: Request[Any] | dict[str, Any], timeout: float = 5.0

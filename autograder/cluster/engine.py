@@ -194,7 +194,7 @@ class WallEngine:
         self.events += 1
         try:
             action()
-        except ClusterError as error:
+        except (ClusterError, OSError, MemoryError) as error:
             self.fail(error)
 
     def run(self, test: Coroutine[Any, Any, ResultT]) -> ResultT:

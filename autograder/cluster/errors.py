@@ -51,6 +51,10 @@ class HarnessFault(ClusterError):
     """An internal error of the autograder. The verdict is `UNKNOWN`, which never costs points."""
 
 
+class MachineFault(HarnessFault):
+    """The machine kept the autograder from working, for example by killing one of its processes."""
+
+
 class Unfinished(ClusterError):
     """The run reached its time or event limit, or deadlocked. The test fails."""
 

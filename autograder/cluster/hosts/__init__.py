@@ -24,5 +24,5 @@ unreported output.
 A zygote is executed afresh, never forked from the caller, with a fixed hash seed, address layout and
 environment. Nodes share a submission's compiled code but not its executed modules, because a program
 may draw random numbers at import time. A step that exceeds labs/LIMITS.md kills its node and fails the
-test, whereas reaching the longer real-time backstop is an internal error.
+test, whereas reaching the longer real-time backstop is the machine's trouble (see `machine.py`).
 """

@@ -46,6 +46,10 @@ class NodeHandle(Protocol):
     def end(self) -> ExitStatus:
         """Kill the node if it is still running, reap it and release its resources."""
 
+    def note_death(self) -> None:
+        """Record that the node's process was found dead, so that `end` looks for the cause."""
+        return
+
     def pause(self) -> None:
         """Suspend the node. A stepped node needs no action, because it runs only when resumed."""
         return

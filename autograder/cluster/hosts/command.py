@@ -23,6 +23,7 @@ from autograder.cluster import protocol_errors
 from autograder.cluster.engine import WallEngine
 from autograder.cluster.errors import ClusterError, NodeFault, Unsupported
 from autograder.cluster.hosts.base import ExitStatus, NodeHandle, ReportHandler
+from autograder.cluster.hosts.machine import starting_process
 from autograder.cluster.hosts.message_ids import MessageIdMapper, with_envelope_id
 from autograder.cluster.hosts.pipes import LineReader, LineWriter
 from autograder.cluster.hosts.quotas import MAX_REPORT_BYTES
@@ -127,15 +128,16 @@ class CommandHandle(NodeHandle):
 
     def begin(self) -> None:
         try:
-            self._process = process = subprocess.Popen(
-                _build_command(self._start),
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=subprocess.PIPE,
-                cwd=self._start.folder,
-                env=environment(),
-                start_new_session=True,
-            )
+            with starting_process():
+                self._process = process = subprocess.Popen(
+                    _build_command(self._start),
+                    stdin=subprocess.PIPE,
+                    stdout=subprocess.PIPE,
+                    stderr=subprocess.PIPE,
+                    cwd=self._start.folder,
+                    env=environment(),
+                    start_new_session=True,
+                )
         except (OSError, ValueError) as error:
             raise CannotStart(self._start.id, f"cannot be started: {error}") from None
         self.pid = process.pid

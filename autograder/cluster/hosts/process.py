@@ -12,7 +12,7 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from autograder.cluster.engine import WallEngine
-from autograder.cluster.errors import NodeFault
+from autograder.cluster.errors import MachineFault, NodeFault
 from autograder.cluster.hosts.base import ExitStatus, NodeHandle, ReportHandler
 from autograder.cluster.hosts.forked import (
     POLL_INTERVAL,
@@ -20,6 +20,7 @@ from autograder.cluster.hosts.forked import (
     blocks_signal,
     require_confined,
 )
+from autograder.cluster.hosts.machine import Trouble, kernel_shortage, thread_shortage
 from autograder.cluster.hosts.quotas import RunQuota
 from autograder.cluster.hosts.real_time import RealTimeHandle
 from autograder.cluster.hosts.watchdog import Watchdog
@@ -61,6 +62,7 @@ class ProcessHost:
         self._wall = wall
         self._spawned = 0
         self._quota = RunQuota()
+        self.trouble = Trouble()
 
     def spawn(
         self, start: Start, absorb: ReportHandler, perform: Perform
@@ -71,26 +73,47 @@ class ProcessHost:
             self._quota.watch(start.folder)
         if self._wall is None:
             start = replace(start, code=self._code_for(start))
-        forked = ForkedProcess(self._zygotes.of(self._spawned), self._processor)
+        forked = self._fork(self._spawned, start.id)
         self._spawned += 1
+        self._quota.add_process(forked.pid)
         if self._wall is not None:
             return RealTimeHandle(start, forked, absorb, self._quota, self._wall)
         return SteppedHandle(start, forked, absorb, self._quota, perform)
+
+    def _fork(self, number: int, name: str) -> ForkedProcess:
+        is_confined = self._zygotes.is_confined()
+        zygote = self._zygotes.of(number)
+        return ForkedProcess(zygote, self._processor, name, self.trouble, is_confined)
 
     def _code_for(self, start: Start) -> bytes:
         """Return the compiled code of a node's programs. A sandboxed process compiles them once."""
         loaded = start.sessions or start
         programs = (loaded.program, *load.programs_in(loaded.options))
-        if programs not in self._code:
-            forked = ForkedProcess(self._zygotes.of(0), self._processor)
-            body = SteppedHandle(
-                _precompile_frame(start, programs), forked, lambda _: None, RunQuota()
-            )
-            try:
-                self._code[programs] = body.precompile()
-            finally:
-                body.end()
-        return self._code[programs]
+        if programs in self._code:
+            return self._code[programs]
+        frame = _precompile_frame(start, programs)
+        body = SteppedHandle(frame, self._fork(0, frame.id), lambda _: None, RunQuota())
+        try:
+            code = body.precompile()
+        finally:
+            body.end()
+        if self.trouble.interruption and not self.trouble.may_be_own:
+            raise MachineFault(self.trouble.interruption)
+        if not (self.trouble.interruption or self.trouble.shortage):
+            self._code[programs] = code
+        return code
+
+    def look_for_shortage(self) -> None:
+        """Add to `trouble` what the machine lacks. Call it after a failure, before the nodes are ended."""
+        trouble = self.trouble
+        trouble.shortage = (
+            trouble.shortage
+            or self._quota.shortage()
+            or self._zygotes.lowered_limit()
+            or kernel_shortage()
+            or ("" if self._wall is None else thread_shortage())
+        )
+        trouble.risk = self._quota.risk()
 
     def close(self) -> None:
         """Do nothing, because the host holds no resources besides its nodes."""
@@ -156,13 +179,14 @@ class SteppedHandle(NodeHandle):
         self._confine()
         try:
             code = self._receive()
-        except (ChannelClosed, NodeFault):
+        except (ChannelClosed, NodeFault) as error:
+            self._forked.has_hung_up = isinstance(error, ChannelClosed)
             return b""
         return code if code.startswith(code_cache.MAGIC) and len(code) <= _CODE_LIMIT else b""
 
     def _confine(self) -> None:
         self._send(control.encode(self._start))
-        require_confined(self._start.id, self._receive)
+        require_confined(self._start.id, self._forked, self._receive)
 
     def resume(self, resume: Resume) -> None:
         if self._answer is not None:
@@ -199,6 +223,7 @@ class SteppedHandle(NodeHandle):
         try:
             report = self._quota.decode(self._start.id, self._receive())
         except ChannelClosed:
+            self._forked.has_hung_up = True
             report = Report(now, Ended(DIED), [], [])
         if self._size_limited and blocks_signal(self.pid, signal.SIGXFSZ):
             raise NodeFault(
@@ -258,6 +283,8 @@ class SteppedHandle(NodeHandle):
                 self._quota.check_storage(self._start.id)
                 problem = watch.problem()
                 if problem:
+                    if watch.was_stopped:
+                        self._forked.note_signal(signal.SIGSTOP)
                     start, stack = self._start, self._forked.dump_stack()
                     if start.output > limits.OUTPUT:
                         self._fetch_output()
@@ -293,6 +320,9 @@ class SteppedHandle(NodeHandle):
             return control.decode_tasks(answer)
         except DECODE_ERRORS:
             return None
+
+    def note_death(self) -> None:
+        self._forked.has_hung_up = True
 
     def end(self) -> ExitStatus:
         return self._forked.end()

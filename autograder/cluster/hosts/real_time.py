@@ -34,6 +34,7 @@ class RealTimeHandle(NodeHandle):
         self._absorb = absorb
         self._quota = intake
         self._confined = False  # whether the process has confirmed its sandbox
+        self._is_paused = False
         self._engine = engine
         self._loop: asyncio.AbstractEventLoop = engine.loop
         self._unsent = bytearray()
@@ -72,6 +73,7 @@ class RealTimeHandle(NodeHandle):
         except TimeoutError:
             pass  # a partial frame; this runs again when the rest arrives
         except ChannelClosed:
+            self._forked.has_hung_up = True
             self._loop.remove_reader(self._channel.incoming)
             self._absorb(Report(self._engine.now, Ended(DIED), [], []))
         except (ValueError, ClusterError) as error:
@@ -84,19 +86,26 @@ class RealTimeHandle(NodeHandle):
         if self._confined:
             self._absorb(self._quota.decode(self._start.id, self._channel.receive()))
         else:
-            require_confined(self._start.id, self._channel.receive)
+            require_confined(self._start.id, self._forked, self._channel.receive)
             self._confined = True
+
+    def note_death(self) -> None:
+        self._forked.has_hung_up = True
 
     def end(self) -> ExitStatus:
         if not self._loop.is_closed():
             self._loop.remove_reader(self._channel.incoming)
             self._loop.remove_writer(self._channel.socket)
+        if not self._is_paused:
+            self._forked.note_if_stopped()
         return self._forked.end()
 
     def pause(self) -> None:
+        self._is_paused = True
         os.kill(self._forked.pid, signal.SIGSTOP)
 
     def go_on(self) -> None:
+        self._is_paused = False
         os.kill(self._forked.pid, signal.SIGCONT)
 
     def limit_file_size(self, size: int) -> None:

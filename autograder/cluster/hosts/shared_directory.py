@@ -17,6 +17,7 @@ from io import BytesIO
 from pathlib import Path
 from typing import Any, BinaryIO
 
+from autograder.cluster.hosts.machine import is_shortage
 from labs.node.hosts.inline_files import DIRECTORY, Failure, fail
 
 _UNNAMED = getattr(os, "O_TMPFILE", 0)  # Linux only
@@ -36,7 +37,10 @@ class _Operations(ABC):
         try:
             return getattr(self, verb)(*args)
         except OSError as error:
-            return Failure(error.errno or errno.EIO)
+            return self._failure(error)
+
+    def _failure(self, error: OSError) -> Failure:
+        return Failure(error.errno or errno.EIO)
 
     @abstractmethod
     def _create(self, path: str) -> None:
@@ -118,6 +122,11 @@ class SharedDirectory(_Operations):
         self.size_limit: int | None = None
         self._all_files = all_files
         all_files.append(self.files)
+
+    def _failure(self, error: OSError) -> Failure:
+        if is_shortage(error):  # it ends the run, so that the node is not blamed
+            raise error
+        return super()._failure(error)
 
     def _create(self, path: str) -> None:
         open(path, "xb").close()

@@ -9,24 +9,35 @@ from __future__ import annotations
 
 import array
 import os
+import signal
 import socket
 import stat
+import struct
 import subprocess
 import sys
 from collections.abc import Sequence
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
 import msgspec
 
-from autograder.cluster.errors import HarnessFault
+from autograder.cluster.errors import HarnessFault, MachineFault
+from autograder.cluster.hosts import watchdog
+from autograder.cluster.hosts.machine import (
+    NO_PROCESSES,
+    describe_signal,
+    lowered_limit,
+    starting_process,
+)
 from labs.node.hosts import zygote as protocol
-from labs.node.hosts.confinement import Confinement
+from labs.node.hosts.confinement import OUTSIDE_SIGNALS, Confinement
 from labs.node.hosts.control import Channel, frame
 from labs.node.hosts.preload import ProvidedFiles
 
 REPOSITORY = Path(__file__).resolve().parents[3]
 HASH_SEEDS = (1, 2)
+_NAME = "the process that nodes are forked from"
+_POLL_INTERVAL = 1  # seconds between checks on a zygote that has not answered
 _LAUNCHER = (sys.executable, "-IS", str(Path(__file__).with_name("fixed_addresses.py")))
 _ENTRY = (
     f"import sys; sys.path.insert(0, {str(REPOSITORY)!r}); "
@@ -37,21 +48,28 @@ _ENTRY = (
 class Zygote:
     """A zygote process, which the constructor starts.
 
-    It sandboxes its nodes with the first requested confinement that works on this machine.
+    It sandboxes its nodes with the first requested confinement that works on this machine. Every
+    request raises `MachineFault` once the process has died or been stopped.
     """
 
     def __init__(self, hash_seed: int, wanted: protocol.ZygoteConfig) -> None:
         self._link, theirs = socket.socketpair()  # a stream, because macOS lacks SOCK_SEQPACKET
-        with theirs:
+        with theirs, ExitStack() as undo, starting_process():
+            undo.enter_context(self._link)
             self._process = subprocess.Popen(
                 [*_LAUNCHER, sys.executable, "-sP", "-c", _ENTRY, str(theirs.fileno())],
                 pass_fds=[theirs.fileno()],
                 stdin=subprocess.DEVNULL,
                 env=environment(hash_seed),
             )
-        with suppress(BrokenPipeError):  # `_answer` reports a dead zygote
+            undo.pop_all()
+        with suppress(ConnectionError):  # `_answer` reports a dead zygote
             self._link.sendall(frame(msgspec.json.encode(wanted)))
+        timeout = struct.pack("ll", _POLL_INTERVAL, 0)
+        self._link.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, timeout)
         self._chosen: int | None = None
+        self.pid = self._process.pid
+        self.fate = ""  # why it no longer answers
 
     def spawn(self, control: Channel, output: int, processor: int) -> int:
         """Fork a node with the given end of a channel and output descriptor, and return its PID."""
@@ -59,48 +77,79 @@ class Zygote:
         request = protocol.REQUEST.pack(protocol.SPAWN, processor, 0)
         rights = [(socket.SOL_SOCKET, socket.SCM_RIGHTS, descriptors)]
         self.chosen()
-        self._link.sendmsg([request], rights)
+        with suppress(ConnectionError):
+            self._link.sendmsg([request], rights)
         pid = self._answer()
         if pid < 0:
-            raise HarnessFault(
-                "no process could be started: the machine is out of processes or memory"
-            )
+            raise MachineFault(NO_PROCESSES)
         return pid
 
     def end(self, pid: int) -> int:
         """Kill a node if it is still running, reap it, and return its wait status."""
-        self._link.send(protocol.REQUEST.pack(protocol.END, pid, 0))
-        return self._answer()
+        return self._ask(protocol.END, pid)
+
+    def examine(self, pid: int) -> int:
+        """End a node whose channel has closed, and return its wait status; see `protocol.examine`."""
+        return self._ask(protocol.EXAMINE, pid)
 
     def limit_file_size(self, pid: int, size: int) -> None:
         """Make the kernel kill a node when it writes a file past `size`."""
-        self._link.send(protocol.REQUEST.pack(protocol.LIMIT, pid, size))
-        if self._answer() != 0:
-            raise HarnessFault("the size of a node's files could not be limited")
+        if status := self._ask(protocol.LIMIT, pid, size):
+            unlimited = "the size of a node's files could not be limited"
+            raise MachineFault(NO_PROCESSES if status < 0 else unlimited)
 
     def chosen(self) -> int:
         """Return the index of the sandbox settings (`Confinement`) that the zygote chose for its nodes."""
         if self._chosen is None:
             self._chosen = self._answer()
+        if self._chosen == protocol.CANNOT_FORK:
+            self.fate = NO_PROCESSES
+            raise MachineFault(self.fate)
         if self._chosen < 0:
             raise HarnessFault("this machine cannot sandbox nodes at the requested level")
         return self._chosen
 
+    def _ask(self, command: bytes, pid: int, size: int = 0) -> int:
+        with suppress(ConnectionError):
+            self._link.send(protocol.REQUEST.pack(command, pid, size))
+        return self._answer()
+
     def _answer(self) -> int:
-        try:
-            data = self._link.recv(protocol.ANSWER.size, socket.MSG_WAITALL)
-        except ConnectionResetError:
-            data = b""
-        if len(data) != protocol.ANSWER.size:
-            raise HarnessFault("the process that nodes are forked from has died")
-        number: int = protocol.ANSWER.unpack(data)[0]
-        return number
+        waited = 0
+        while not self.fate:
+            try:
+                data = self._link.recv(protocol.ANSWER.size, socket.MSG_WAITALL)
+            except BlockingIOError:
+                waited += _POLL_INTERVAL
+                self._check_progress(waited)
+                continue
+            except ConnectionResetError:
+                data = b""
+            if len(data) == protocol.ANSWER.size:
+                number: int = protocol.ANSWER.unpack(data)[0]
+                return number
+            code = self._process.wait()
+            was_killed = -code in OUTSIDE_SIGNALS
+            self.fate = (
+                f"{_NAME} got {describe_signal(-code)}" if was_killed else f"{_NAME} has died"
+            )
+        raise MachineFault(self.fate)
+
+    def _check_progress(self, waited: float) -> None:
+        """Give up on a zygote that is stopped, or far too slow. Its nodes die with it."""
+        if watchdog.is_stopped(self.pid):
+            self.fate = f"{_NAME} got {describe_signal(signal.SIGSTOP)}"
+        elif waited > watchdog.REAL_TIME_LIMIT:
+            self.fate = f"{_NAME} did not answer for {watchdog.REAL_TIME_LIMIT:g} s"
+        if self.fate:
+            self._process.kill()
 
     def close(self) -> None:
         """Stop the zygote, which also kills its nodes."""
         with suppress(OSError):  # a forked worker may hold a copy of the socket
             self._link.shutdown(socket.SHUT_RDWR)
         self._link.close()
+        self._process.send_signal(signal.SIGCONT)  # a stopped one would never exit
         self._process.wait()
 
 
@@ -122,16 +171,40 @@ def environment(hash_seed: int) -> dict[str, str]:
 
 
 class Zygotes:
-    """The pair of zygotes."""
+    """The pair of zygotes. After `close`, the next use starts a new pair at the same sandbox level."""
 
     def __init__(self, confinements: Sequence[Confinement], given: ProvidedFiles) -> None:
-        wanted = protocol.ZygoteConfig(list(confinements), given)
-        self._zygotes = [Zygote(seed, wanted) for seed in HASH_SEEDS]
         self._confinements = confinements
+        self._given = given
+        self._zygotes: list[Zygote] = []
+        self._chosen: int | None = None
+
+    def start(self) -> list[Zygote]:
+        """Launch the zygotes unless they are running, and return them."""
+        for seed in HASH_SEEDS[len(self._zygotes) :]:
+            chosen = self._chosen
+            allowed = [*self._confinements] if chosen is None else [self._confinements[chosen]]
+            self._zygotes.append(Zygote(seed, protocol.ZygoteConfig(allowed, self._given)))
+        return self._zygotes
 
     def chosen(self) -> int:
         """Return the index of the sandbox settings (`Confinement`) that the zygotes use."""
-        return max(zygote.chosen() for zygote in self._zygotes)
+        if self._chosen is None:
+            self._chosen = max(zygote.chosen() for zygote in self.start())
+        return self._chosen
+
+    def is_confined(self) -> bool:
+        """Return whether the nodes have a sandbox, in which they cannot imitate the machine's trouble."""
+        return bool(self._confinements[self.chosen()].files)
+
+    def fate(self) -> str:
+        """Describe why a zygote no longer answers, or return ""."""
+        return next((zygote.fate for zygote in self._zygotes if zygote.fate), "")
+
+    def lowered_limit(self) -> str:
+        """Describe a limit that is too low in the nodes that the zygotes fork, or return ""."""
+        found = (lowered_limit(each.pid, is_node=False) for each in self._zygotes if not each.fate)
+        return next(filter(None, found), "")
 
     def grant_access(self, folder: str) -> None:
         """Make the nodes' user the owner of the grader's files in `folder`, if it is another user."""
@@ -145,12 +218,12 @@ class Zygotes:
 
     def of(self, number: int) -> Zygote:
         """Return the zygote that forks the `number`-th node to start. The zygotes take turns."""
-        return self._zygotes[number % len(self._zygotes)]
+        return self.start()[number % len(HASH_SEEDS)]
 
     def close(self) -> None:
         """Stop both zygotes."""
-        for zygote in self._zygotes:
-            zygote.close()
+        while self._zygotes:
+            self._zygotes.pop().close()
 
 
 def change_owner(path: str, uid: int) -> None:

@@ -20,10 +20,12 @@ from autograder.cluster.errors import (
     Unfinished,
     Unsupported,
 )
+from autograder.cluster.hosts.machine import trouble_behind
 from autograder.cluster.runner.audits import Subject
 from autograder.cluster.runner.diagnosis import diagnose
 from autograder.cluster.runner.excerpt import PYTEST_HINT, excerpt
 from autograder.cluster.runner.final_checks import wants_final_checks
+from autograder.cluster.runner.machine_trouble import describe_trouble
 from autograder.cluster.runner.message_parts import parts_of, sanitized
 from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed, is_timeout
 from autograder.cluster.runner.tracebacks import sanitized_chain
@@ -51,7 +53,10 @@ _MAX_MESSAGE_LENGTH = 1 << 16  # characters; nodes control part of a failure mes
 
 
 class Judgment(NamedTuple):
-    """The verdict of a run and its explanation. The fields are those of `Outcome`."""
+    """The verdict of a run and its explanation. The fields are those of `Outcome`.
+
+    The exception is `interruption`, which is the machine's trouble behind the error that ended the run.
+    """
 
     verdict: Verdict
     seen: str = ""
@@ -65,6 +70,7 @@ class Judgment(NamedTuple):
     is_stuck: bool = False
     findings: tuple[AuditFinding, ...] = ()
     is_excused: bool = False
+    interruption: str = ""
 
 
 def judge(cluster: Cluster, test: Test, subject: Subject | None = None) -> Judgment:
@@ -121,15 +127,21 @@ def _judge_scenario(cluster: Cluster, test: Test) -> Judgment:
             cluster.run(_with_final_checks(cluster, test))
         except ExceptionGroup as group:  # from a TaskGroup in the test
             raise first_exception(group) from None
-    except (AssertionError, NodeFault, Unfinished, NodeError) as error:
-        return _judge_failure(cluster, error)
     except Unsupported:
         raise
-    except HarnessFault as fault:
-        return Judgment(Verdict.UNKNOWN, f"internal error: {fault}")
-    except Exception:
-        return Judgment(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
+    except Exception as error:
+        return _judge_error(cluster, error)
     return Judgment(Verdict.PASS, warning=describe_unnoticed(cluster.members.values()))
+
+
+def _judge_error(cluster: Cluster, error: Exception) -> Judgment:
+    if cause := trouble_behind(error):
+        return Judgment(Verdict.UNKNOWN, describe_trouble(cause), interruption=cause)
+    if isinstance(error, AssertionError | NodeFault | Unfinished | NodeError):
+        return _judge_failure(cluster, error)
+    if isinstance(error, HarnessFault):
+        return Judgment(Verdict.UNKNOWN, f"internal error: {error}")
+    return Judgment(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
 
 
 async def _with_final_checks(cluster: Cluster, test: Test) -> None:

@@ -16,9 +16,11 @@ from contextlib import redirect_stdout, suppress
 from multiprocessing.connection import Connection, Pipe, wait
 from typing import NamedTuple, NoReturn
 
+from autograder.cluster.hosts.machine import describe_signal
 from autograder.cluster.runner.interrupts import interrupts_deferred
-from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
+from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test, disturbed
 from autograder.verdict import Verdict
+from labs.node.hosts.confinement import OUTSIDE_SIGNALS
 from labs.node.hosts.zygote import die_with_parent
 
 _POLL_INTERVAL = 0.25  # seconds
@@ -111,6 +113,9 @@ class _Worker:
         position, seed = self.job
         if (code := self.stop()) == _NEEDS_PARENT:
             return None
+        if -code in OUTSIDE_SIGNALS:
+            cause = f"the process that ran this seed got {describe_signal(-code)}"
+            return Finished(position, disturbed(seed, cause))
         cause = f"was killed by signal {-code}" if code < 0 else f"exited with code {code}"
         seen = f"internal error: the process that ran this seed {cause}"
         return Finished(position, Outcome(seed, Verdict.UNKNOWN, seen, 0, 0.0, 0.0))

@@ -7,8 +7,9 @@ import os
 import tempfile
 import time
 from collections.abc import Callable, Coroutine
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -18,8 +19,10 @@ from autograder.checkers.history import History, Operation
 from autograder.cluster import seeds
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import Engine, VirtualEngine, WallEngine
+from autograder.cluster.errors import MachineFault
 from autograder.cluster.hosts.base import Host
 from autograder.cluster.hosts.command import CommandHost
+from autograder.cluster.hosts.machine import REMOVED, Trouble, trouble_behind
 from autograder.cluster.hosts.process import CodeCaches, ProcessHost
 from autograder.cluster.hosts.speculation import SpeculativeHost
 from autograder.cluster.hosts.thread import ThreadHost
@@ -30,7 +33,8 @@ from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.audits import Subject, subject_of
 from autograder.cluster.runner.decorators import fallback_of
 from autograder.cluster.runner.excerpt import advice_on
-from autograder.cluster.runner.judgment import judge
+from autograder.cluster.runner.judgment import Judgment, judge
+from autograder.cluster.runner.machine_trouble import Attempt, describe_trouble, settle
 from autograder.cluster.runner.secret import PUBLIC
 from autograder.cluster.runner.variants import Variant, variants_of
 from autograder.cluster.sandbox import SANDBOX_LEVELS, confinements, scratch_directory
@@ -50,6 +54,7 @@ _BYTES_PER_EVENT = 10_000  # of messages, which take about as long to process as
 _SLOW_FAILURE = 2.0  # real seconds
 _LONG_FAILURE = 50_000  # events, which take about as long
 _LONG_UNSAFE = 10_000  # events; after a safety failure, another seed can only give a shorter report
+_MARKER = "in-use"  # a file beside the runs' directories, where no sandboxed node can remove it
 
 
 CLOCKS = {  # the clocks that each host supports, default first
@@ -131,6 +136,7 @@ class Outcome:
         findings: The broken requirements of rules that a suite's test does not declare.
         is_excused: Whether the failure is only one of `findings`, so that the test keeps its points.
         advice: The warnings about lines of the student's files.
+        is_disturbed: Whether the run is undecided because of the machine's trouble, which `seen` names.
     """
 
     seed: int
@@ -157,6 +163,7 @@ class Outcome:
     findings: tuple[AuditFinding, ...] = field(default=(), repr=False, compare=False)
     is_excused: bool = field(default=False, repr=False, compare=False)
     advice: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    is_disturbed: bool = field(default=False, repr=False, compare=False)
 
     @property
     def digest(self) -> str:
@@ -185,6 +192,11 @@ class Outcome:
             transcripts=(),
             states=None,
         )
+
+
+def disturbed(seed: int, cause: str) -> Outcome:
+    """Return the outcome of a run that the machine's trouble has voided. It blames no program."""
+    return Outcome(seed, Verdict.UNKNOWN, describe_trouble(cause), 0, 0.0, 0.0, is_disturbed=True)
 
 
 def seeds_for(test: str, first: int | None, number: int, secret: str = PUBLIC) -> list[int]:
@@ -265,8 +277,6 @@ class Runner:
         """Repeat the last cluster of a run, without the variants that passed before it."""
         variants = variants_of((outcome.used_fallback and fallback_of(test)) or test)
         seed = _variant_seed(outcome.seed, outcome.variant)
-        if chance is not None:
-            chance.reset(seed)
         return self._run_variant(
             variants[outcome.variant], subject_of(test), seed, None, chance, log
         )
@@ -286,10 +296,7 @@ class Runner:
         advice: tuple[str, ...] = ()
         warning = ""
         for number, variant in enumerate(variants_of(test)):
-            own_seed = _variant_seed(seed, number)
-            if chance is not None:
-                chance.reset(own_seed)
-            last = self._run_variant(variant, subject, own_seed, root, chance)
+            last = self._run_variant(variant, subject, _variant_seed(seed, number), root, chance)
             if reported is None or _gravity(last) >= _gravity(reported):
                 reported = replace(last, variant=number)
             findings += last.findings
@@ -316,8 +323,58 @@ class Runner:
         chance: FaultReplay | None,
         states: StateLog | None = None,
     ) -> Outcome:
+        """Run one variant, and again if the machine's trouble requires it."""
+        attempt = partial(
+            self._attempt,
+            seed,
+            partial(self._run_cluster, variant, subject, seed, root, chance, states),
+        )
+        if states is not None:  # it can record only one run, which decides nothing
+            return attempt().result
+        outcome, cause = settle(attempt)
+        return disturbed(seed, cause) if cause else outcome
+
+    def _attempt(self, seed: int, run: Callable[[], tuple[Outcome, Trouble]]) -> Attempt[Outcome]:
+        """Try a run once, and note the machine's trouble."""
+        try:
+            outcome, trouble = run()
+        except (MachineFault, OSError, MemoryError) as error:
+            if not (cause := REMOVED if self._was_cleaned() else trouble_behind(error)):
+                raise
+            outcome, trouble = disturbed(seed, cause), Trouble(interruption=cause)
+        has_passed = outcome.verdict is Verdict.PASS
+        if outcome.verdict is Verdict.UNKNOWN and self._zygotes is not None:
+            # Its nodes vanish with a zygote, which can raise any error in the code that watches them.
+            trouble.interruption = self._zygotes.fate() or trouble.interruption
+        if not has_passed:
+            if self._was_cleaned():
+                trouble = Trouble(shortage=REMOVED)  # a repeat might lack the program's files
+            self._repair()
+        events = outcome.events if self.settings.clock == "virtual" else 0
+        return Attempt(outcome, has_passed, trouble, events)
+
+    def _repair(self) -> None:
+        """Restore the temporary directory, and close the zygotes if the next run needs new ones."""
+        zygotes, was_cleaned = self._zygotes, self._was_cleaned()
+        if zygotes is not None and (was_cleaned or zygotes.fate() or zygotes.lowered_limit()):
+            zygotes.close()
+        if was_cleaned:
+            with suppress(OSError):  # the next run reports it
+                _mark(self.folder())
+
+    def _run_cluster(
+        self,
+        variant: Variant,
+        subject: Subject,
+        seed: int,
+        root: Path | None,
+        chance: FaultReplay | None,
+        states: StateLog | None,
+    ) -> tuple[Outcome, Trouble]:
         """Run one variant in a new cluster and a directory that is removed afterwards."""
         started = time.perf_counter()
+        if chance is not None:
+            chance.reset(seed)
         with scratch_directory(self.folder()) as folder:
             cluster = self.cluster(seed, folder, root, chance)
             cluster.trace.labels += variant.labels
@@ -332,12 +389,14 @@ class Runner:
             try:
                 judgment = judge(cluster, variant.test, subject)
                 advice = advice_on(cluster.members.values())
+                trouble = _trouble_of(cluster.host, judgment)
             finally:
                 cluster.states = None  # the end of the test is not a crash
                 cluster.close()
         engine = cluster.engine
         real = time.perf_counter() - started
-        return Outcome(
+        trouble.interruption = trouble.interruption or judgment.interruption
+        outcome = Outcome(
             seed,
             judgment.verdict,
             judgment.seen,
@@ -360,6 +419,7 @@ class Runner:
             is_excused=judgment.is_excused,
             advice=advice,
         )
+        return outcome, trouble
 
     def cluster(
         self, seed: int, folder: Path, root: Path | None = None, chance: FaultReplay | None = None
@@ -393,7 +453,7 @@ class Runner:
         return ProcessHost(self._start_zygotes(), processor, wall, self._code)
 
     def _start_zygotes(self) -> Zygotes:
-        """Return the zygotes, starting them on first use."""
+        """Return the zygotes, starting them unless they are running."""
         if self._zygotes is None:
             readable = self.settings.around or self.settings.root
             roots = [str(path.resolve()) for path in (readable, self.settings.given, *apps())]
@@ -401,6 +461,7 @@ class Runner:
             self._zygotes = Zygotes(
                 confinements(self.settings.sandbox_levels, roots, self.folder()), given
             )
+        self._zygotes.start()
         return self._zygotes
 
     def start(self) -> None:
@@ -418,10 +479,17 @@ class Runner:
     def folder(self) -> str:
         """Return the temporary directory that contains each run's directory."""
         if self._folder is None:
-            self._folder = tempfile.TemporaryDirectory(
-                prefix="autograder-", ignore_cleanup_errors=True
-            )
+            with ExitStack() as undo:
+                folder = tempfile.TemporaryDirectory(
+                    prefix="autograder-", ignore_cleanup_errors=True
+                )
+                _mark(undo.enter_context(folder))
+                undo.pop_all()
+            self._folder = folder
         return os.path.realpath(self._folder.name)
+
+    def _was_cleaned(self) -> bool:
+        return self._folder is not None and not os.path.exists(f"{self._folder.name}/{_MARKER}")
 
     def _pin(self) -> int:
         """Pin this process and its nodes to one CPU, since only one of them runs at a time."""
@@ -446,14 +514,29 @@ class Runner:
             self._folder = None
 
 
+def _mark(folder: str) -> None:
+    """Create the file whose absence shows that a cleaner has been at work, and its directory."""
+    Path(folder).mkdir(0o700, exist_ok=True)
+    Path(folder, _MARKER).touch()
+
+
+def _trouble_of(host: Host, judgment: Judgment) -> Trouble:
+    """Return the host's record of the machine's trouble, to which ending the nodes may still add."""
+    if not isinstance(host, ProcessHost):
+        return Trouble()
+    if judgment.verdict is not Verdict.PASS:
+        host.look_for_shortage()
+    return host.trouble
+
+
 def _skips_other_seeds(outcome: Outcome) -> bool:
-    """Return whether a run failed at a stub, or was too expensive to try the remaining seeds.
+    """Return whether a run failed at a stub, was disturbed, or was too expensive to try other seeds.
 
     Another seed could still reveal a safety failure, which may cap the score. So real time decides
     only if the run has no verdict.
     """
-    if outcome.is_excused:
-        return False
+    if outcome.is_excused or outcome.is_disturbed:
+        return outcome.is_disturbed
     if (failure := outcome.failure) is None:
         return outcome.verdict is not Verdict.PASS and outcome.real_seconds > _SLOW_FAILURE
     is_at_limit = failure.kind is Kind.ERROR and not (failure.exception or outcome.check_failed)

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from autograder.cluster.hosts.machine import trouble_behind
 from autograder.cluster.sandbox.syscalls import compile_filter
 from labs.node.hosts.confinement import TRUNCATE_SINCE, Confinement, Files, landlock_version
 
@@ -74,7 +75,9 @@ def seccomp_filters(emptying: bool = True) -> tuple[bytes, bytes] | None:
         return compile_filter(threads=False, emptying=emptying), compile_filter(
             threads=True, emptying=emptying
         )
-    except (ImportError, OSError, RuntimeError):  # no Linux, or no libseccomp
+    except (ImportError, OSError, RuntimeError) as error:  # no Linux, or no libseccomp
+        if trouble_behind(error):  # a full disk is no reason to do without a sandbox
+            raise
         return None
 
 

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 
@@ -26,4 +26,5 @@ def remove(folder: str) -> None:
         shutil.rmtree(folder)
     except (OSError, RecursionError):  # missing permissions, or very deep nesting
         for command in (["chmod", "-R", "u+rwx"], ["rm", "-rf"]):
-            subprocess.run([*command, "--", folder], capture_output=True, check=False)
+            with suppress(OSError):  # the machine is out of processes or descriptors
+                subprocess.run([*command, "--", folder], capture_output=True, check=False)

@@ -5,6 +5,9 @@ to older ones. A node cannot start processes, create sockets other than pairs, s
 locks, attach a debugger, use key rings, change the times or modes of files, or observe the
 machine's load, because these would give nodes a covert channel. The names are those of Linux; see
 seccomp(2).
+
+A node that sends itself one of `OUTSIDE_SIGNALS` gets SIGSYS instead. It still dies, but a node that
+dies of SIGKILL has then provably been killed by someone else.
 """
 
 from __future__ import annotations
@@ -13,9 +16,10 @@ import ctypes
 import errno
 import os
 import tempfile
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from labs.node.hosts.confinement import PID_PLACEHOLDER
+from labs.node.hosts.confinement import OUTSIDE_SIGNALS, PID_PLACEHOLDER
 
 if TYPE_CHECKING:
     from pyseccomp import SyscallFilter
@@ -47,7 +51,8 @@ _UNIMPLEMENTED = (
     "map_shadow_stack",
     "cachestat",
 )
-_OWN_SIGNALS = ("kill", "tgkill", "rt_sigqueueinfo")  # allowed only to the process itself
+# These are allowed only to the process itself. The numbers are the positions of the signal argument.
+_OWN_SIGNALS = {"kill": 1, "tgkill": 2, "rt_sigqueueinfo": 1}
 _CLONE_THREAD = 0x0001_0000
 _F_DUPFD, _F_GETFD, _F_SETFD, _F_GETFL, _F_SETFL, _F_DUPFD_CLOEXEC = 0, 1, 2, 3, 4, 1030
 _TCGETS, _FIONREAD, _FIONBIO, _FIONCLEX, _FIOCLEX = 0x5401, 0x541B, 0x5421, 0x5450, 0x5451
@@ -77,8 +82,7 @@ def compile_filter(threads: bool, emptying: bool = True) -> bytes:
     _allow_unconditional(filter_, emptying)
     for name in _UNIMPLEMENTED:
         _add_rule(filter_, pyseccomp.ERRNO(errno.ENOSYS), name)
-    for name in _OWN_SIGNALS:
-        allow(filter_, name, (0, PID_PLACEHOLDER))
+    _allow_own_signals(filter_)
     for command in (_F_DUPFD, _F_GETFD, _F_SETFD, _F_GETFL, _F_SETFL, _F_DUPFD_CLOEXEC):
         allow(filter_, "fcntl", (1, command))
     for request in (_TCGETS, _FIONREAD, _FIONBIO, _FIONCLEX, _FIOCLEX):
@@ -118,6 +122,28 @@ def _allow_unconditional(filter_: SyscallFilter, emptying: bool) -> None:
             allow(filter_, name)
     if not emptying:
         _allow_opening(filter_)
+
+
+def _allow_own_signals(filter_: SyscallFilter) -> None:
+    """Allow signals to the process itself, but turn `OUTSIDE_SIGNALS` into SIGSYS."""
+    import pyseccomp
+
+    itself = pyseccomp.Arg(0, pyseccomp.MASKED_EQ, _LOW_32_BITS, PID_PLACEHOLDER)
+    for name, place in _OWN_SIGNALS.items():
+        for block in _signal_blocks(range(2 * _MAX_SIGNAL)):
+            action = pyseccomp.TRAP if block.start in OUTSIDE_SIGNALS else pyseccomp.ALLOW
+            mask = _LOW_32_BITS & -len(block)
+            number = pyseccomp.Arg(place, pyseccomp.MASKED_EQ, mask, block.start)
+            _add_rule(filter_, action, name, itself, number)
+
+
+def _signal_blocks(block: range) -> Iterator[range]:
+    """Halve a range until each part is inside or outside `OUTSIDE_SIGNALS`. One mask matches a part."""
+    if len({number in OUTSIDE_SIGNALS for number in block}) == 1:
+        yield block
+    else:
+        yield from _signal_blocks(block[: len(block) // 2])
+        yield from _signal_blocks(block[len(block) // 2 :])
 
 
 def _allow_opening(filter_: SyscallFilter) -> None:

@@ -52,6 +52,12 @@ OLD_ROOT = "/.host"  # mount point of the old root while the new one is built
 
 PID_PLACEHOLDER = 0x5EED_F1D0  # replaced by the process's PID in a seccomp filter
 
+# The signals with which other programs end or stop a process: SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGTERM,
+# and Linux's signals for job control. A sandboxed node cannot send them, even to itself.
+OUTSIDE_SIGNALS = frozenset(
+    (1, 2, 3, 9, 15, *((18, 19, 20, 21, 22) if sys.platform == "linux" else ()))
+)
+
 # The ruleset that the zygote built for nodes that write no files. Each node closes its descriptor.
 _read_only_ruleset: list[int] = []
 
@@ -124,7 +130,10 @@ def is_second_choice(confinement: Confinement) -> bool:
 
 
 def is_supported(confinement: Confinement) -> bool:
-    """Return whether a process can apply this confinement and still read Python and the labs."""
+    """Return whether a process can apply this confinement and still read Python and the labs.
+
+    If that process is killed from outside, this one exits, so that it never picks a weaker confinement.
+    """
     if not confinement.possible:
         return False
     child = os.fork()
@@ -137,7 +146,10 @@ def is_supported(confinement: Confinement) -> bool:
             os._exit(0)
         finally:
             os._exit(1)
-    return os.waitpid(child, 0)[1] == 0
+    code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    if -code in OUTSIDE_SIGNALS:
+        os._exit(1)
+    return code == 0
 
 
 def prepare(confinement: Confinement) -> None:

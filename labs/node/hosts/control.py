@@ -14,6 +14,7 @@ would have sent as `Report.earlier`. The cluster then applies them one by one at
 from __future__ import annotations
 
 import enum
+import errno
 import socket
 import struct
 from typing import Any
@@ -346,6 +347,9 @@ class Start(msgspec.Struct):
     traces_lines: bool = True  # whether that record includes the lines that ran
 
 
+_OUT_OF_MEMORY = (errno.ENOMEM, errno.ENOBUFS)  # the other end is still open after these errors
+
+
 class ChannelClosed(NodeError):
     """The other end closed the channel."""
 
@@ -369,7 +373,12 @@ class Channel:
     @classmethod
     def pair(cls) -> tuple[Channel, Channel]:
         """Return the two ends of a new connection, on which each socket works in one direction only."""
-        (ours, their_input), (theirs, our_input) = socket.socketpair(), socket.socketpair()
+        ours, their_input = socket.socketpair()
+        try:
+            theirs, our_input = socket.socketpair()
+        except OSError:  # this process is out of descriptors
+            cls(ours, their_input).close()
+            raise
         for sock in (ours, theirs):
             sock.shutdown(socket.SHUT_RD)
         return cls(ours, our_input), cls(theirs, their_input)
@@ -392,7 +401,9 @@ class Channel:
             return self.socket.send(data)
         except BlockingIOError:
             raise TimeoutError from None
-        except OSError:
+        except OSError as error:
+            if error.errno in _OUT_OF_MEMORY:
+                raise
             raise ChannelClosed from None
 
     def receive(self) -> bytes:

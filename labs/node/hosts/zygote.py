@@ -16,16 +16,19 @@ import signal
 import socket
 import struct
 import sys
+from contextlib import suppress
 
 import msgspec
 
+from labs.node.hosts import limits
 from labs.node.hosts.confinement import Confinement, choose, prepare, switch_user
 from labs.node.hosts.control import Channel, ChannelClosed
 from labs.node.hosts.preload import ProvidedFiles, preload_modules
 
-SPAWN, END, LIMIT = b"S", b"E", b"L"
+SPAWN, END, EXAMINE, LIMIT = b"S", b"E", b"X", b"L"
 REQUEST = struct.Struct("<cii")  # command, PID or CPU number, file size limit in bytes
 ANSWER = struct.Struct("<i")  # PID or wait status; -1 on failure
+CANNOT_FORK = -2  # the first answer, in place of a confinement's index, if none could be probed
 
 
 class ZygoteConfig(msgspec.Struct):
@@ -93,7 +96,7 @@ def serve(link: socket.socket, confinement: Confinement, nodes: set[int] | None)
         elif command == LIMIT:
             link.send(ANSWER.pack(limit_file_size(number, size, confinement)))
         else:
-            link.send(ANSWER.pack(kill_and_reap(number)))
+            link.send(ANSWER.pack(examine(number) if command == EXAMINE else kill_and_reap(number)))
             if nodes is not None:
                 nodes.discard(number)
 
@@ -124,7 +127,8 @@ def run_child(
     """Run the node in the forked child. This function never returns."""
     try:
         os.setpgid(0, 0)
-        signal.signal(signal.SIGINT, signal.default_int_handler)
+        # a KeyboardInterrupt would look like the program's own exception
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
         # this signal kills the node after a torn write
         signal.signal(signal.SIGXFSZ, signal.SIG_DFL)
         die_with_parent()
@@ -153,7 +157,10 @@ def limit_file_size(pid: int, size: int, confinement: Confinement) -> int:
 
     if not hasattr(resource, "prlimit"):
         return 0
-    child = os.fork()
+    try:
+        child = os.fork()
+    except OSError:
+        return -1
     if child == 0:
         try:
             if confinement.files == "uid":
@@ -178,6 +185,25 @@ def kill_and_reap(pid: int) -> int:
         return -1
 
 
+def examine(pid: int) -> int:
+    """End a child that has closed its channel, and return its wait status from before that.
+
+    Killing it first would hide whether someone else had. So it is stopped instead, which has no effect
+    on a dying process. The status of a stopped process therefore means that it was still alive.
+    """
+    with suppress(ProcessLookupError, PermissionError):  # some systems cannot signal a zombie
+        os.kill(pid, signal.SIGSTOP)
+    _, status, usage = os.wait4(pid, os.WUNTRACED)
+    if os.WIFSTOPPED(status):
+        kill_and_reap(pid)
+        return status
+    with suppress(ProcessLookupError, PermissionError):
+        os.killpg(pid, signal.SIGKILL)
+    # The kernel sends SIGKILL to a process that ignores SIGXCPU.
+    is_over_limit = status == signal.SIGKILL and usage.ru_utime + usage.ru_stime >= limits.CPU
+    return signal.SIGXCPU if is_over_limit else status
+
+
 def main() -> None:
     """Run the zygote: `python -m labs.node.hosts.zygote DESCRIPTOR`."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # on Ctrl-C, the cluster closes the link
@@ -191,7 +217,11 @@ def main() -> None:
         config = decode_config(Channel(link).receive())
         confinements = config.confinements
         preload_modules(config.given)
-        chosen = choose(confinements)
+        try:
+            chosen = choose(confinements)
+        except BlockingIOError:
+            link.send(ANSWER.pack(CANNOT_FORK))
+            os._exit(1)
         if chosen >= 0:
             prepare(confinements[chosen])
         sys.modules[_CHILD_MAIN].prepare_zygote()
