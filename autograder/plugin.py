@@ -25,6 +25,7 @@ from typing import Any
 import pytest
 
 from autograder.catalog import GIVEN, LABS, LabError
+from autograder.cluster.hosts.machine import trouble_behind
 from autograder.cluster.network_profile import describe_quiet_seed
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.runs import CLOCKS
@@ -57,6 +58,7 @@ from autograder.grading.suite_session import suite_session as suite_session
 from autograder.grading.sweep.sweeps import CORES_HELP, SEEDS_HELP, Sweeps
 from autograder.grading.task_warnings import TaskWarnings
 from autograder.own_labs import lab_of_test, register
+from autograder.verdict import TROUBLE
 from autograder.version import current_version
 from labs.node.hosts.shared_interpreter import DebuggerQuit
 
@@ -264,8 +266,10 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Report a violated guarantee as plain text, without pytest's prefix."""
+    """Report a violated guarantee as plain text, without pytest's prefix. Note the machine's trouble."""
     error = call.excinfo
+    if error and is_cluster_test(item) and (cause := trouble_behind(error.value)):
+        item.user_properties.append((TROUBLE, cause))
     is_plain = error and isinstance(error.value, pytest.fail.Exception) and not error.value.pytrace
     if not (error and is_plain and is_cluster_test(item)):
         return (yield)

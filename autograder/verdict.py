@@ -20,6 +20,9 @@ _NO_PROCESSES = "this test needs a process for each node"  # in older verdicts
 NEEDS_PROCESSES = "this test needs a process for each node: run it on Linux, macOS or WSL2"
 AFTER_LOOP = f"{NOT_RUN} fix the infinite loop or blocking call first"
 PROPERTY = "verdict"  # the pytest user property that carries a test's verdict
+TROUBLE = (
+    "trouble"  # the pytest user property for the machine's trouble in a test without a verdict
+)
 SANDBOX = "sandbox"  # the pytest user property that carries the nodes' sandbox level
 
 
@@ -43,12 +46,14 @@ class RunStatus(enum.Enum):
         NOT_ATTEMPTED: It is optional, and its code is missing or a stub.
         UNAVAILABLE: This system cannot give each node a process.
         STOPPED: Grading was interrupted before it, or infinite loops used up the time limit.
+        DISTURBED: The grading machine had trouble, such as a full disk, which the evidence names.
     """
 
     RAN = "ran"
     NOT_ATTEMPTED = "not attempted"
     UNAVAILABLE = "unavailable"
     STOPPED = "stopped"
+    DISTURBED = "disturbed"
 
 
 class Line(msgspec.Struct, frozen=True, omit_defaults=True):

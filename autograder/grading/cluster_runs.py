@@ -85,7 +85,7 @@ def run_cluster_test(item: pytest.Function) -> None:
 
     session.runner.observer = log_run
     try:
-        outcomes = _run_seeds(session, item, test)
+        outcomes = session.unless_sources_lost(_run_seeds(session, item, test))
     except Unsupported as reason:
         pytest.skip(str(reason) if CAN_FORK else NEEDS_PROCESSES)
     reported = _deciding_run(item, outcomes)
@@ -270,6 +270,8 @@ def _build_verdict(
         failure = msgspec.structs.replace(failure, parts=Parts(evidence))
     elif is_optional(item.obj) and failure and failure.missing_file:
         status = RunStatus.NOT_ATTEMPTED
+    elif reported.is_disturbed:
+        status = RunStatus.DISTURBED
     lower = lower_lab(reported.failure, lab_name(item.path)) if is_optional(item.obj) else ""
     return TestVerdict(
         name=item.name,

@@ -12,7 +12,9 @@ import msgspec
 import pytest
 
 from autograder.catalog import REPOSITORY, Lab
+from autograder.cluster.hosts.machine import trouble_behind
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
+from autograder.cluster.runner.machine_trouble import describe_trouble
 from autograder.cluster.sandbox import BEST
 from autograder.grading import instructor_tests
 from autograder.grading.advice import advice_of
@@ -27,6 +29,7 @@ from autograder.verdict import (
     NEEDS_PROCESSES,
     PROPERTY,
     SANDBOX,
+    TROUBLE,
     Grade,
     RunStatus,
     TestVerdict,
@@ -109,6 +112,7 @@ class VerdictCollector:
         self._progress = progress
         self.verdicts: dict[tuple[str, str], TestVerdict] = {}
         self.errors: dict[str, str] = {}
+        self.troubles: dict[str, str] = {}  # the machine's, by test, or under "" for the whole run
         self.unavailable: set[str] = set()  # tests that this system cannot run
         self.after_loop: set[str] = set()  # tests that were skipped after an infinite loop
         self.stuck = ""  # a test that failed with an infinite loop or a blocking call
@@ -134,6 +138,8 @@ class VerdictCollector:
             self.unavailable.add(name)
         elif skip_reason(report) == AFTER_LOOP:
             self.after_loop.add(name)
+        elif TROUBLE in properties:
+            self.troubles[name] = str(properties[TROUBLE])
         elif report.failed:
             self.errors[name] = str(report.longrepr)
 
@@ -150,6 +156,8 @@ class VerdictCollector:
         """Explain why a test produced no verdict."""
         if name in self.unavailable:
             return NotRun(RunStatus.UNAVAILABLE, NEEDS_PROCESSES)
+        if cause := self.troubles.get(name) or self.troubles.get(""):
+            return NotRun(RunStatus.DISTURBED, describe_trouble(cause))
         if self.is_interrupted and name not in self.errors:
             return NotRun(RunStatus.STOPPED, "grading was interrupted")
         error = self.errors.get(name) or "\n".join(self.errors.values())
@@ -157,6 +165,9 @@ class VerdictCollector:
 
     def pytest_keyboard_interrupt(self, excinfo: pytest.ExceptionInfo[BaseException]) -> None:
         self.is_interrupted = excinfo.type is KeyboardInterrupt
+
+    def pytest_internalerror(self, excinfo: pytest.ExceptionInfo[BaseException]) -> None:
+        self.troubles[""] = trouble_behind(excinfo.value)
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
         if report.failed:

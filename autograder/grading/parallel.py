@@ -14,21 +14,25 @@ from typing import Any, NoReturn
 
 import pytest
 
+from autograder.cluster.hosts.machine import describe_signal, starting_process
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
 from autograder.cluster.runner.interrupts import interrupts_deferred
+from autograder.verdict import TROUBLE
+from labs.node.hosts.confinement import OUTSIDE_SIGNALS
 from labs.node.hosts.zygote import die_with_parent
 
 
 class ForkedWorkers:
     """A plugin that runs the tests in up to `jobs` processes, and logs their reports in this one.
 
-    If a worker dies, its current test gets no report, and a new worker takes its place.
+    If a worker dies, its current test gets no verdict, and a new worker takes its place.
     """
 
     def __init__(self, jobs: int) -> None:
         self._jobs = jobs
         self._workers: dict[Connection, tuple[int, int]] = {}  # each worker's number and PID
         self._queues: dict[int, list[int]] = {}  # the rest of each worker's batch, by its number
+        self._running: dict[Connection, int] = {}  # the index of each worker's test
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> bool | None:
@@ -52,7 +56,7 @@ class ForkedWorkers:
 
     def _fork(self, session: pytest.Session, number: int) -> Connection:
         link, theirs = Pipe()
-        with interrupts_deferred():
+        with interrupts_deferred(), starting_process():
             if (pid := os.fork()) == 0:
                 _serve(session, number, theirs, [link, *self._workers])
             self._workers[link] = number, pid
@@ -66,8 +70,9 @@ class ForkedWorkers:
         if not queue:
             self._reap(link)
         else:
+            self._running[link] = queue.pop(0)
             with suppress(ConnectionError):  # `_receive` replaces a dead worker
-                link.send(queue.pop(0))
+                link.send(self._running[link])
 
     def _receive(
         self, session: pytest.Session, link: Connection, waiting: Iterator[list[int]]
@@ -76,19 +81,29 @@ class ForkedWorkers:
         try:
             reports = link.recv()
         except (EOFError, ConnectionError):
-            reports, link = [], self._fork(session, self._reap(link))
+            number, _ = self._workers[link]
+            if (ending := -self._reap(link)) in OUTSIDE_SIGNALS:
+                _log_killed(session.items[self._running[link]], ending)
+            reports, link = [], self._fork(session, number)
         for data in reports:
             report = config.hook.pytest_report_from_serializable(config=config, data=data)
             config.hook.pytest_runtest_logreport(report=report)
         self._assign(link, waiting)
 
     def _reap(self, link: Connection) -> int:
-        """Disconnect a worker, wait until it has exited, and return its number."""
+        """Disconnect a worker, wait until it has exited, and return its exit code."""
         with interrupts_deferred():
-            number, pid = self._workers.pop(link)
+            _, pid = self._workers.pop(link)
             link.close()
-            os.waitpid(pid, 0)
-        return number
+            return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+
+
+def _log_killed(item: pytest.Item, number: int) -> None:
+    cause = f"the process that ran this test got {describe_signal(number)}"
+    report = pytest.TestReport(
+        item.nodeid, item.location, {}, "failed", cause, "call", user_properties=[(TROUBLE, cause)]
+    )
+    item.config.hook.pytest_runtest_logreport(report=report)
 
 
 def _batches(items: list[pytest.Item]) -> list[list[int]]:
@@ -115,7 +130,7 @@ def _serve(
     session: pytest.Session, number: int, link: Connection, unused: list[Connection]
 ) -> NoReturn:
     """Run tests until the parent disconnects or sends SIGTERM. SIGINT stays blocked."""
-    config = session.config
+    config, is_terminated = session.config, False
     try:
         die_with_parent()
         signal.signal(signal.SIGTERM, signal.default_int_handler)
@@ -129,9 +144,14 @@ def _serve(
             config.hook.pytest_runtest_protocol(item=session.items[link.recv()], nextitem=None)
             link.send(forwarder.reports)
             forwarder.reports = []
+    except KeyboardInterrupt:
+        is_terminated = True
     finally:
         try:
             signal.signal(signal.SIGTERM, signal.SIG_IGN)
             config.hook.pytest_sessionfinish(session=session, exitstatus=0)  # stops the nodes
         finally:
+            if is_terminated:  # shows the cause to the parent
+                signal.signal(signal.SIGTERM, signal.SIG_DFL)
+                signal.raise_signal(signal.SIGTERM)
             os._exit(0)

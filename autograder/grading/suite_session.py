@@ -11,7 +11,7 @@ import pytest
 from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.cluster.replay_plan import Plan
-from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings
+from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, disturbed
 from autograder.cluster.runner.secret import course_secret
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.cluster.shrinking.shrinker import Shrinker
@@ -25,6 +25,7 @@ from autograder.own_labs import lab_of_test
 from autograder.project import default_solution_dir, is_package
 from autograder.shell import quote, quote_path, quote_test, relative_path
 from autograder.suites.seeds import SEEDS
+from autograder.verdict import Verdict
 
 
 class SuiteSession:
@@ -53,6 +54,10 @@ class SuiteSession:
         )
         if problem := self.settings.problem():
             raise pytest.UsageError(problem)
+        roots = {self.root, self.settings.root}
+        self._sources = [
+            path for each in roots for path in each.glob("*/*.py") if os.path.isfile(path)
+        ]
         self.seed: int | None = option.seed
         self.number: int = option.seeds or (SEEDS if option.seed is None else 1)
         self.display_name: str | None = option.display_name
@@ -68,6 +73,15 @@ class SuiteSession:
         """Stop the nodes, and remove the temporary files."""
         with self._cleanup:
             self.runner.close()
+
+    def unless_sources_lost(self, outcomes: list[Outcome]) -> list[Outcome]:
+        """Return a test's outcomes, but no failure if a source file has vanished since the first test."""
+        failed = next((each for each in outcomes if each.verdict is Verdict.FAIL), None)
+        lost = failed and next((path for path in self._sources if not os.path.exists(path)), None)
+        if not (failed and lost):
+            return outcomes
+        file = f"{lost.parent.name}/{lost.name}"
+        return [disturbed(failed.seed, f"{file} was removed while the tests ran")]
 
     def command(self, item: pytest.Item, seed: int, plan: Plan | None) -> str:
         """Return the command that repeats a run, to be entered in the project or the current directory."""

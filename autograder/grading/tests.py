@@ -181,13 +181,17 @@ def skip_reason(report: pytest.TestReport) -> str:
 
 def undecided(test: ListedTest, why: str | NotRun) -> TestVerdict:
     """Return an `UNKNOWN` verdict. A plain string describes an internal error."""
+    if isinstance(why, str):
+        evidence = f"internal error: {why}"
+    else:
+        evidence = why.text if why.status is RunStatus.DISTURBED else f"{NOT_RUN} {why.text}"
     return TestVerdict(
         name=test.name,
         points=0,
         max_points=test.points,
         verdict=Verdict.UNKNOWN,
         promise=test.promise,
-        evidence=f"internal error: {why}" if isinstance(why, str) else f"{NOT_RUN} {why.text}",
+        evidence=evidence,
         seed=0,
         command="",
         virtual_seconds=0.0,

@@ -215,4 +215,6 @@ def undecided_suffix(lab: LabVerdict) -> str:
     points = sum(test.max_points for test in tests)
     is_internal_error = any(test.run_status is RunStatus.RAN for test in tests)
     reason = ": internal error, please report it" if is_internal_error else ""
+    if any(test.run_status is RunStatus.DISTURBED for test in tests):
+        reason = ": the grading machine had trouble"
     return f", {points} undecided{reason}" if points else ""

@@ -101,14 +101,16 @@ def grade_cached(
 ) -> tuple[Record, bool]:
     """Return a submission's record, and whether it was reused. `run` takes the diagrams' directory.
 
-    A record of the same inputs is reused, unless `force` is set, or `retry_undecided` is set and it has
-    undecided tests. A new secret alone reruns nothing, because other seeds could change a grade by
-    luck. The exception is a verdict from the public seeds, which a student can predict.
+    A record of the same inputs is reused, unless `force` is set, the machine's trouble has left a test
+    undecided, or `retry_undecided` is set and any test is undecided. A new secret alone reruns nothing,
+    because other seeds could change a grade by luck. The exception is a verdict from the public seeds,
+    which a student can predict.
     """
 
     def is_current(stored: Record) -> bool:
         secret = "" if stored.result.secret == NO_SECRET else stored.result.secret
-        must_regrade = force or (retry_undecided and stored.result.undecided)
+        is_open = stored.result.undecided if retry_undecided else stored.result.is_disturbed
+        must_regrade = force or is_open
         return not must_regrade and stored.key == cache_key(submission, lab, config, secret)
 
     def grade() -> Record:

@@ -10,7 +10,7 @@ import enum
 import os
 import tempfile
 import traceback
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from pathlib import Path
 
@@ -18,6 +18,15 @@ import msgspec
 
 from autograder.catalog import Lab
 from autograder.checkers.labels import counted
+from autograder.cluster.errors import MachineFault
+from autograder.cluster.hosts.machine import (
+    REMOVED,
+    describe_signal,
+    thread_shortage,
+    trouble_behind,
+)
+from autograder.cluster.hosts.quotas import write_problem
+from autograder.cluster.runner.machine_trouble import describe_trouble
 from autograder.cluster.sandbox import scratch_directory
 from autograder.course.files import hash_files, read_with_size_limit
 from autograder.course.runner.grader_process import GRADE_FILE, JOURNAL, ExitInfo, run_grader
@@ -28,10 +37,11 @@ from autograder.course.submissions.students import collect_with_dependencies
 from autograder.grading.grade import GradingRequest
 from autograder.grading.overlay import files_to_supply
 from autograder.grading.provenance import provenance
-from autograder.grading.tests import lab_verdict
+from autograder.grading.tests import NotRun, lab_verdict
 from autograder.grading.validation import find_problems
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
-from autograder.verdict import Grade, Provenance, TestVerdict, Verdict
+from autograder.verdict import Grade, Provenance, RunStatus, TestVerdict, Verdict
+from labs.node.hosts.confinement import OUTSIDE_SIGNALS
 
 # Reports show this path instead of the temporary solution directory, because it is the directory in
 # which students keep their files and reproduce failures.
@@ -89,6 +99,11 @@ class GradingResult(msgspec.Struct, frozen=True):
         return any(t.verdict is Verdict.UNKNOWN for lab in self.grade.labs for t in lab.tests)
 
     @property
+    def is_disturbed(self) -> bool:
+        """Whether the machine's trouble has left a test undecided, so that grading again may decide it."""
+        return bool(_machine_trouble(self.grade))
+
+    @property
     def infinite_loop_count(self) -> int:
         """The number of tests that failed on an infinite loop in the student's code.
 
@@ -133,12 +148,25 @@ def grade_files(
             work_dir.chmod(0o711)  # at one sandbox level, nodes run as another user
             root = work_dir / "root"
             root.mkdir(0o755)
-            write(replace(submission, files=submission.files | files_to_supply(lab)), root)
-            exit_info = run_grader(work_dir, build_request(root, lab, config, pictures), config)
+            files = submission.files | files_to_supply(lab)
+            write(replace(submission, files=files), root)
+            try:
+                exit_info = run_grader(work_dir, build_request(root, lab, config, pictures), config)
+            finally:
+                _require_files(root, files)
             _rewrite_diagram_paths(pictures, root)
             return _read_result(work_dir, exit_info, submission, lab, config)
     except Exception as error:
         return internal_error_result(error, submission, lab, config)
+
+
+def _require_files(root: Path, files: Iterable[str]) -> None:
+    """Raise an exception if the tests may have failed because our copy of a file was lost."""
+    try:
+        for file in files:
+            (root / file).read_bytes()
+    except FileNotFoundError:
+        raise MachineFault(REMOVED) from None
 
 
 def internal_error_result(
@@ -146,9 +174,8 @@ def internal_error_result(
 ) -> GradingResult:
     """Build the result for an exception raised outside the subprocess: every test is undecided."""
     message = "".join(traceback.format_exception(error, limit=-3))
-    return _build_result(
-        GradingStatus.INTERNAL_ERROR, build_partial_grade(lab, {}), message, submission, lab, config
-    )
+    grade = build_partial_grade(lab, {}, trouble_behind(error))
+    return _build_result(GradingStatus.INTERNAL_ERROR, grade, message, submission, lab, config)
 
 
 def build_request(
@@ -211,7 +238,11 @@ def _read_result(
             f"The grader exited with code {exit_info.code} and no verdict ({error}).\n"
             f"{exit_info.stderr}"
         )
-        grade = build_partial_grade(lab, _read_journal(work_dir / JOURNAL))
+        if -exit_info.code in OUTSIDE_SIGNALS:
+            cause = f"the process that ran the tests got {describe_signal(-exit_info.code)}"
+        else:
+            cause = trouble_behind(error) or write_problem(str(work_dir)) or thread_shortage()
+        grade = build_partial_grade(lab, _read_journal(work_dir / JOURNAL), cause)
         return _build_result(GradingStatus.INTERNAL_ERROR, grade, message, submission, lab, config)
     return _build_result(
         GradingStatus.GRADED, _normalize_grade(lab, grade), "", submission, lab, config
@@ -227,6 +258,8 @@ def _build_result(
     config: GradingConfig,
 ) -> GradingResult:
     """Build a result, truncating the warnings and the error message to bound its size."""
+    if trouble := _machine_trouble(grade):  # tables and holds quote the first line
+        error_message = f"{trouble[0].upper()}{trouble[1:]}.\n{error_message}".rstrip()
     return GradingResult(
         lab.name,
         status,
@@ -236,6 +269,12 @@ def _build_result(
         hash_files(submission.files),
         config.fingerprint(),
     )
+
+
+def _machine_trouble(grade: Grade) -> str:
+    """Return the message of the first test that counts and was disturbed, or ""."""
+    tests = (test for lab in grade.labs for test in lab.tests)
+    return next((test.evidence for test in tests if test.run_status is RunStatus.DISTURBED), "")
 
 
 def _normalize_grade(lab: Lab, grade: Grade) -> Grade:
@@ -251,10 +290,14 @@ def _normalize_grade(lab: Lab, grade: Grade) -> Grade:
     return Grade(DISPLAY_DIR, full_grade.labs, problems, grade.provenance)
 
 
-def build_partial_grade(lab: Lab, decided: Mapping[str, TestVerdict]) -> Grade:
-    """Build a grade from the verdicts reached so far. All other tests are undecided."""
+def build_partial_grade(lab: Lab, decided: Mapping[str, TestVerdict], trouble: str = "") -> Grade:
+    """Build a grade from the verdicts reached so far. All other tests are undecided.
+
+    `trouble` is the machine's trouble that has kept them from running, if there was any.
+    """
+    why = NotRun(RunStatus.DISTURBED, describe_trouble(trouble)) if trouble else _NO_VERDICT_REASON
     truncated = {name: _truncate_evidence(test) for name, test in decided.items()}
-    graded_lab = lab_verdict(lab, truncated, lambda name: _NO_VERDICT_REASON)
+    graded_lab = lab_verdict(lab, truncated, lambda name: why)
     return Grade(DISPLAY_DIR, [graded_lab], [], Provenance("", "", "", {}))
 
 

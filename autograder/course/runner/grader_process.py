@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import IO
 
 from autograder.catalog import REPOSITORY
+from autograder.cluster.hosts.machine import starting_process
 from autograder.course.runner.infinite_loops import wait_for_verdict
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.grading.grade import GradingRequest
@@ -61,7 +62,9 @@ def run_module(
     scratch.mkdir(0o711)
     stderr_file = work_dir / "stderr"
     with stderr_file.open("wb") as stderr:
-        process = start(work_dir, {**config.environment(), "TMPDIR": str(scratch)}, stderr, module)
+        environment = {**config.environment(), "TMPDIR": str(scratch)}
+        with starting_process():
+            process = start(work_dir, environment, stderr, module)
         try:
             code = wait(process, config.time_limit)
             if code is None and extend:
