@@ -429,6 +429,8 @@ class Runner:
         root = (root or settings.root).resolve()
         if settings.host == "process" and (submission := _fingerprint(root)) != self._submission:
             self._submission, self._code = submission, {}  # never share a cache between submissions
+        if settings.host == "process":
+            self._start_zygotes()  # it can fail, and only a run closes an engine
         engine = self._engine(seed)
         host = self._host(engine, seed, folder)
         return Cluster(

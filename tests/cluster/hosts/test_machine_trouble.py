@@ -6,6 +6,7 @@ Each test causes the trouble from inside a run, at a fixed point of it, and only
 from __future__ import annotations
 
 import errno
+import gc
 import os
 import resource
 import shutil
@@ -356,6 +357,7 @@ def test_zygote_with_a_low_limit_is_replaced(sandboxed: Runner) -> None:
 def test_grader_without_descriptors(sandboxed: Runner, spare: int) -> None:
     before = resource.getrlimit(resource.RLIMIT_NOFILE)
     held: list[int] = []
+    gc.collect()  # garbage could free descriptors during the run
 
     async def test(cluster: Cluster) -> None:
         await cluster.start("node_lab/server.py:Server")
