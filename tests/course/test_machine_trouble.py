@@ -14,10 +14,12 @@ import msgspec
 import pytest
 
 from autograder.catalog import LABS, REPOSITORY
+from autograder.course.errors import CourseError
 from autograder.course.runner import grade_one, grader_process
 from autograder.course.runner.batch import grade_all
 from autograder.course.runner.grade_one import GradingResult, grade_files
 from autograder.course.runner.result_store import ResultStore
+from autograder.course.settings.grading_config import probe_sandbox
 from autograder.course.submission_files import Submission
 from autograder.course.submissions.students import Student
 from autograder.report.summary import undecided_suffix
@@ -130,6 +132,26 @@ def test_grading_that_cannot_start(
 
     monkeypatch.setattr(module, function, fail)
     assert_held(grade_files(SUBMISSION, LOCK, CONFIG), cause)
+
+
+def test_file_that_the_machine_cannot_read_is_not_missing(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def fail(*arguments: object) -> None:
+        raise OSError(errno.EIO, os.strerror(errno.EIO))
+
+    path = submit(tmp_path, "ada", SOLVED)
+    monkeypatch.setattr("autograder.course.submission_files.directory._open", fail)
+    assert_held(grade_one.grade_submission(path.parent, LOCK, CONFIG), "Input/output error")
+
+
+def test_lack_of_processes_is_not_a_missing_sandbox(monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(*arguments: object, **options: object) -> None:
+        raise OSError(errno.EAGAIN, os.strerror(errno.EAGAIN))
+
+    monkeypatch.setattr(subprocess, "Popen", fail)
+    with pytest.raises(CourseError, match="out of processes"):
+        probe_sandbox(["none"])
 
 
 @pytest.mark.parametrize("name", ["SIGKILL", "SIGTERM", "SIGHUP"])

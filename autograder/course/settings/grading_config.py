@@ -11,6 +11,7 @@ from pathlib import Path
 
 from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster.errors import ASSERTIONS_DISABLED, HarnessFault
+from autograder.cluster.hosts.machine import trouble_behind
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.runner.secret import FILE_VARIABLE, course_secret, fingerprint
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
@@ -166,7 +167,11 @@ def probe_sandbox(levels: Iterable[str]) -> str | None:
         runner = Runner(Settings(root, GIVEN, sandbox_levels=tuple(levels)))
         try:
             return runner.sandbox()
-        except HarnessFault:
+        except (HarnessFault, OSError) as error:
+            if cause := trouble_behind(error):
+                raise CourseError(f"Grading cannot start: {cause}.") from None
+            if isinstance(error, OSError):
+                raise
             return None
         finally:
             runner.close()

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable
 from itertools import islice
 from pathlib import Path
 
+from autograder.cluster.hosts.machine import is_shortage
 from autograder.grading.file_names import is_notebook, is_python
 from autograder.sanitize import line
 
@@ -76,6 +77,7 @@ class Directory:
             with os.scandir(path) as entries:
                 names = sorted(entry.name for entry in islice(entries, limit + 1))
         except OSError as error:
+            _raise_if_shortage(error)
             self.warnings.append(f"{format_path(directory)} {_describe_os_error(error)}.")
             return expected
         self._truncated |= len(names) > limit
@@ -86,7 +88,8 @@ class Directory:
         """Record a path according to its type, and return whether it is a directory to descend into."""
         try:
             mode = os.lstat(os.path.join(self.path, *path)).st_mode
-        except OSError:
+        except OSError as error:
+            _raise_if_shortage(error)
             mode = 0
         if stat.S_ISDIR(mode):
             self._truncated |= len(path) > MAX_DEPTH
@@ -121,6 +124,7 @@ def read_file(top: Path, parts: PathParts, limit: int) -> bytes:
     try:
         descriptor = _open(top, parts)
     except OSError as error:
+        _raise_if_shortage(error)
         raise ReadError(_describe_os_error(error)) from error
     with os.fdopen(descriptor, "rb") as file:
         status = os.fstat(descriptor)
@@ -131,6 +135,7 @@ def read_file(top: Path, parts: PathParts, limit: int) -> bytes:
         try:
             return file.read(status.st_size)
         except OSError as error:
+            _raise_if_shortage(error)
             raise ReadError(_describe_os_error(error)) from None
 
 
@@ -151,6 +156,12 @@ def _open(top: Path, parts: PathParts) -> int:
 def is_skipped(name: str) -> bool:
     """Return whether a name is hidden or belongs to a tool's directory, such as a cache."""
     return name.startswith(".") or name in SKIPPED_DIRECTORIES
+
+
+def _raise_if_shortage(error: OSError) -> None:
+    """Raise an error that is the machine's fault, because grading without the file would cost points."""
+    if is_shortage(error):
+        raise error
 
 
 def _describe_os_error(error: OSError) -> str:
