@@ -51,8 +51,8 @@ def recover(
     pass to `serve`. The old files are moved to a directory next to the server's. Then start the server
     as usual.
 
-    Never start a server on an emptied directory or a backup instead. It would forget votes and acknowledged
-    entries, and the group could lose writes.
+    Never start a server on a backup instead. It would forget votes and acknowledged entries, and the
+    group could lose writes.
 
     Exit codes: 0 recovered, 1 no safe copy was available or it could not be written, 2 invalid arguments.
     """

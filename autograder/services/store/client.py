@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from autograder.services.store.limits import check_sizes, extra_time
 from autograder.services.store.refusals import attempt
-from autograder.services.store.replica import Status, StatusOk
+from autograder.services.store.status import Status, StatusOk
 from labs.node import Node, Request, RPCError
 from labs.node.hosts.tcp import Address, TcpHost
 

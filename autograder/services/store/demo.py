@@ -15,8 +15,8 @@ from typing import Any
 from autograder.checkers import Operation
 from autograder.services.store.client import fetch_statuses, find_leader
 from autograder.services.store.load import Load
-from autograder.services.store.replica import StatusOk
 from autograder.services.store.shards import ShardedSolution, fetch_config, server_specs
+from autograder.services.store.status import StatusOk
 from autograder.services.store.ticket_shop import Shop
 from labs.node import Node
 from labs.node.hosts.tcp import Address, listen

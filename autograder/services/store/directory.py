@@ -13,12 +13,15 @@ from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
 from autograder.services.store.identity import FILE as IDENTITY
 from autograder.services.store.identity import Identity, read_identity
 from autograder.services.store.journal import JOURNAL, journal_module
+from autograder.services.store.members import FILE as MEMBERS
+from autograder.services.store.members import read_members
 from autograder.services.store.watermark import FILE as WATERMARK
 from autograder.services.store.watermark import check_watermark
 from labs.node.disk import make_directory
 
 RECOVERING = "store.recovering"  # exists while `store recover` replaces the files
-STORE_FILES = IDENTITY, f"{IDENTITY}.new", WATERMARK, RECOVERING  # hidden from the solution
+# These are hidden from the solution.
+STORE_FILES = IDENTITY, f"{IDENTITY}.new", MEMBERS, f"{MEMBERS}.new", WATERMARK, RECOVERING
 
 log = logging.getLogger("autograder.store")
 
@@ -71,6 +74,7 @@ def check_directory(directory: Path, requested: Identity, new_addresses: bool = 
     stored = read_identity(directory)
     if stored is not None:
         stored.check(requested, directory, new_addresses)
+    read_members(directory, requested.peers)
     path = directory / JOURNAL
     data = path.read_bytes() if path.exists() else b""
     is_legacy = data.startswith(b"\n{")

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import socket
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -13,8 +14,9 @@ from typing import Any
 
 import msgspec
 
+from autograder.services.store.admission import GREETINGS, Membership, admit
 from autograder.services.store.directory import STORE_FILES
-from autograder.services.store.identity import Identity, format_peers, read_identity, write_identity
+from autograder.services.store.identity import Identity, read_identity, write_identity
 from autograder.services.store.limits import MAX_STRING, check_sizes
 from autograder.services.store.watermark import Watermark
 from labs.node import Disk, MalformedRequest, Message, Node, Unavailable, messages
@@ -37,6 +39,9 @@ class DiskFailed(Message):
     error: str
 
 
+_OWN_MESSAGES = messages.type_name(DiskFailed), *GREETINGS
+
+
 class _Strings(msgspec.Struct):
     key: str = ""
     value: str = ""
@@ -49,6 +54,8 @@ class ReplicaHost(TcpHost):
     heartbeats, and the others elect a new one. Raft tolerates lost messages, so this is safe for any
     implementation. The server still replies to its peers. It resumes when one of its writes succeeds, or
     when it has not attempted one for `SILENCE` seconds: if all servers were silent, none might write again.
+
+    Messages to and from a peer are also dropped until `admission` has checked both directories.
     """
 
     def __init__(self, identity: Identity, directory: Path) -> None:
@@ -63,6 +70,23 @@ class ReplicaHost(TcpHost):
         self._files = FolderDisk(directory)
         self._watermark = Watermark(directory)
         self._bulk_sent: dict[str, tuple[str, float]] = {}  # type and time, for each silent peer
+        self._membership: Membership | None = None  # once the node exists
+        self._stop: Callable[[], object] = lambda: None
+
+    async def run(
+        self, cls: type[Node], options: Mapping[str, Any], listener: socket.socket | None = None
+    ) -> None:
+        """See `TcpHost.run`. Raise `WrongDirectory` if a peer knows the server with other data."""
+        assert listener is not None
+        await admit(self.identity, self.directory, listener)
+        serving = asyncio.ensure_future(super().run(cls, options, listener))
+        self._stop = serving.cancel
+        try:
+            await serving
+        except asyncio.CancelledError:
+            if self._membership is not None and self._membership.refusal is not None:
+                raise self._membership.refusal from None
+            raise
 
     # ---- the disk --------------------------------------------------------------------------------
 
@@ -103,19 +127,14 @@ class ReplicaHost(TcpHost):
 
         This also writes the directory's identity file, now that the solution has accepted its contents.
         """
-        stored = read_identity(self.directory)
-        if stored is None:
-            is_new = not self.disk.names()
-            state = "is empty, so this is a new server" if is_new else "has no identity yet"
-            peers = format_peers(self.identity.peers)
-            log.info("%s: %s %s; its group is %s", self.id, self.directory, state, peers)
-        if stored != self.identity:
+        if read_identity(self.directory) != self.identity:
             write_identity(self.directory, self.identity)
         asyncio.get_running_loop().set_exception_handler(self._report_callback)
+        self._membership = Membership(node, self.identity, self.directory, self._stop)
         deliver = super().attach(node)
 
         def receive(line: bytes) -> None:
-            if self._accept(line):
+            if not self._is_barred(line) and self._accept(line):
                 deliver(line)
 
         return receive
@@ -125,6 +144,17 @@ class ReplicaHost(TcpHost):
             self.report(context["exception"])
         else:
             loop.default_exception_handler(context)
+
+    def _is_barred(self, line: bytes) -> bool:
+        """Return whether a message is to or from a peer that has not been admitted."""
+        if self._membership is None or len(self._membership.admitted) == len(self.peers):
+            return False
+        envelope = messages.decode_envelope(line)
+        other = envelope.dest if envelope.src == self.id else envelope.src
+        if other not in self.peers or other in self._membership.admitted:
+            return False
+        # An error grants no vote and acknowledges no entry. Earlier releases greet back with one.
+        return messages.decode_header(envelope.body).type not in (*GREETINGS, "error")
 
     def _accept(self, line: bytes) -> bool:
         """Return whether to deliver a message to the node.
@@ -152,11 +182,13 @@ class ReplicaHost(TcpHost):
         return True
 
     def transmit(self, line: bytes) -> None:
-        """Send a message. While the disk is failing, send only replies and `DiskFailed`."""
+        """Send a message. While the disk is failing, send only replies and the store's own messages."""
+        if self._is_barred(line):
+            return
         if self.is_failing or len(line) > BULK:
             envelope = messages.decode_envelope(line)
             header = messages.decode_header(envelope.body)
-            if header.in_reply_to is None and header.type != messages.type_name(DiskFailed):
+            if header.in_reply_to is None and header.type not in _OWN_MESSAGES:
                 if self.is_failing:
                     return
                 self._bulk_sent[envelope.dest] = header.type, time.monotonic()

@@ -87,11 +87,16 @@ def read_identity(directory: Path) -> Identity | None:
 
 def write_identity(directory: Path, identity: Identity) -> None:
     """Store the identity atomically and durably."""
-    new = directory / f"{FILE}.new"
-    new.write_bytes(msgspec.json.encode(_seal(identity)) + b"\n")
+    write_atomically(directory / FILE, msgspec.json.encode(_seal(identity)) + b"\n")
+
+
+def write_atomically(path: Path, data: bytes) -> None:
+    """Replace a file durably, by way of `NAME.new`."""
+    new = path.with_name(f"{path.name}.new")
+    new.write_bytes(data)
     sync_path(new)
-    new.replace(directory / FILE)
-    sync_path(directory)
+    new.replace(path)
+    sync_path(path.parent)
 
 
 def _seal(identity: Identity) -> _Stored:

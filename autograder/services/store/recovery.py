@@ -28,7 +28,14 @@ from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
 from autograder.services.store.host import ReplicaHost
 from autograder.services.store.identity import Identity, format_peers, read_identity, write_identity
 from autograder.services.store.journal import JOURNAL
-from autograder.services.store.replica import StatusOk
+from autograder.services.store.members import (
+    Members,
+    after_recovery,
+    implied_members,
+    read_members,
+    write_members,
+)
+from autograder.services.store.status import StatusOk
 from autograder.services.store.watermark import Watermark
 from labs.node import Message, Node, NotSupported, Part, Request, RPCError, Unavailable, handler
 from labs.node.disk import check_name, sync_path
@@ -49,6 +56,7 @@ class Copy(msgspec.Struct):
     source: Identity
     term: int
     files: dict[str, bytes]
+    members: Members | None = None  # None from a release without member lists
 
 
 @dataclass(frozen=True)
@@ -104,7 +112,8 @@ class Donor(Part):
             raise Unavailable(f"the directory of {self.node.id} is damaged too: {error}") from None
         paths = [directory / name for name in self.node.disk.names()]
         files = {path.name: path.read_bytes() for path in paths if path.is_file()}
-        return Copy(self._host.identity, self._raft.term, files)
+        members = read_members(directory, self._host.identity.peers)
+        return Copy(self._host.identity, self._raft.term, files, members)
 
 
 def safe_source(
@@ -117,13 +126,14 @@ def safe_source(
     Raises:
         RecoveryFailed: A copy of the leader's files is not known to be safe.
     """
-    replies = {name: status for name, status in statuses.items() if status is not None}
+    # A server with an empty directory knows no term, and is no candidate.
+    replies = {name: status for name, status in statuses.items() if status and not status.waits_for}
     if 2 * len(replies) <= group_size:
         raise RecoveryFailed(
             f"{len(replies)} of the group's {group_size} servers replied, but a majority must be running"
         )
     # A silent server may be a candidate that still counts one of the lost votes.
-    if silent := [name for name in statuses if name not in replies and name not in stopped]:
+    if silent := [name for name in statuses if statuses[name] is None and name not in stopped]:
         raise RecoveryFailed(
             f"{silent[0]} did not reply. If you are sure that its process is not running, add "
             f"--stopped {silent[0]}"
@@ -191,6 +201,7 @@ def install(
         (directory / file).write_bytes(data)
         sync_path(directory / file)
     write_identity(directory, identity)
+    write_members(directory, after_recovery(copy.members or implied_members(peers), name))
     if JOURNAL in copy.files:
         Watermark(directory).advance()
     (directory / RECOVERING).unlink()

@@ -4,29 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from autograder.services.store.host import host_of
-from labs.node import CallTimeout, Message, Node, Request, handler
+from autograder.services.store.status import Status, StatusOk
+from labs.node import CallTimeout, Node, Request, handler
 
 ReplyT = TypeVar("ReplyT")
-
-
-@dataclass(frozen=True)
-class StatusOk(Message):
-    """A server's term, role, log size in bytes, latest disk error, and number of fsyncs."""
-
-    term: int
-    leads: bool
-    log_size: int
-    disk_error: str = ""
-    fsyncs: int = 0
-
-
-@dataclass(frozen=True)
-class Status(Request[StatusOk]):
-    """A request for a server's status."""
 
 
 class ReplicaMixin(Node):

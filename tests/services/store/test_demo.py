@@ -15,7 +15,7 @@ from autograder.checkers import Operation
 from autograder.services.store.client import run_client
 from autograder.services.store.demo import Demo, DemoFailed, Servers
 from autograder.services.store.load import Performance
-from autograder.services.store.replica import StatusOk
+from autograder.services.store.status import StatusOk
 from labs.node import Node
 from tests.services.store.test_commands import command
 
@@ -83,13 +83,13 @@ def test_lost_puts_fail_the_demo_and_check(tmp_path: Path) -> None:
         (
             "raft/raft.py",
             1,
-            r"server n\d exited with code 1:\n.*\n.*Raft.__init__ is not implemented",
+            r"server n\d exited with code 1:\n.*\n.*\n.*Raft.__init__ is not implemented",
         ),
         ("replicated/clerk.py", 1, r"replicated/clerk.py:\d+: .*Clerk.__init__ is not implemented"),
         (
             "shards/server.py",
             2,
-            r"server [AB]\d exited .*\n.*\n.*shards/server.py:\d+: NotImplemented",
+            r"server [AB]\d exited .*\n.*\n.*\n.*shards/server.py:\d+: NotImplemented",
         ),
     ],
     ids=["raft", "clerk", "shard server"],

@@ -21,7 +21,7 @@ from autograder.services.store.host import ReplicaHost
 from autograder.services.store.identity import Identity, write_identity
 from autograder.services.store.journal import JOURNAL
 from autograder.services.store.recovery import Copy, RecoveryFailed, install, safe_source
-from autograder.services.store.replica import StatusOk
+from autograder.services.store.status import StatusOk
 from labs.node import Disk, Unavailable, messages
 from labs.node.disk import DiskAnswer, DiskOperation
 from tests.services.store.test_faults import MIB, Get, Put, PutOk

@@ -23,7 +23,7 @@ from autograder.services.store.client import ClientNode, fetch_statuses, find_le
 from autograder.services.store.demo import LOOPBACK, NAMES, free_ports
 from autograder.services.store.identity import format_peers
 from autograder.services.store.journal import JOURNAL
-from autograder.services.store.replica import StatusOk
+from autograder.services.store.status import StatusOk
 from labs.node import (
     Aborted,
     MalformedRequest,
@@ -81,12 +81,15 @@ class Group:
         where = "--id", name, "--peers", self.peers, "--folder", self.folder
         return ["store", "serve", *map(str, (*where, *options))]
 
+    def launch(self, name: str, *options: object) -> None:
+        self.processes[name] = subprocess.Popen(
+            [sys.executable, "-m", "autograder", *self.arguments(name, *options)],
+            cwd=REPOSITORY, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
+        )  # fmt: skip
+
     def start(self, names: tuple[str, ...], *options: object) -> None:
         for name in names:
-            self.processes[name] = subprocess.Popen(
-                [sys.executable, "-m", "autograder", *self.arguments(name, *options)],
-                cwd=REPOSITORY, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
-            )  # fmt: skip
+            self.launch(name, *options)
         self.wait_until(lambda statuses: all(statuses[name] for name in names))
 
     def kill(self, *names: str) -> str:
@@ -149,6 +152,12 @@ def has_disk_error(status: StatusOk | None) -> bool:
     return bool(status and status.disk_error)
 
 
+def have_started(statuses: dict[str, StatusOk | None]) -> bool:
+    """Return whether all running servers are in the term of a leader."""
+    terms = {status and status.term for status in statuses.values()}
+    return len(terms) == 1 and find_leader(statuses) is not None
+
+
 def root_with(design: str, tmp_path: Path) -> Path:
     """Return a solution directory with another Raft, and with a journal that must not be used."""
     root = shutil.copytree(SOLUTIONS, tmp_path / "root")
@@ -158,8 +167,13 @@ def root_with(design: str, tmp_path: Path) -> Path:
     return root
 
 
-def test_a_damaged_server_refuses_to_start_and_can_be_recovered(group: Group) -> None:
-    group.start(("n1", "n2"))  # only these two get the entries
+def test_a_damaged_server_refuses_to_start_and_can_be_recovered(
+    group: Group, tmp_path: Path
+) -> None:
+    group.start(NAMES)
+    group.wait_until(have_started)
+    group.kill("n3")  # so that it lacks the entries
+    behind = shutil.copytree(group.folder / "n3", tmp_path / "behind")
     entries = {f"key{n}": f"balance {n}00" for n in range(10)}
     group.put(entries)
     logs = group.kill("n1", "n2")
@@ -190,7 +204,8 @@ def test_a_damaged_server_refuses_to_start_and_can_be_recovered(group: Group) ->
     [backup] = group.folder.glob("n1.damaged-*")
     assert (backup / JOURNAL).read_bytes() == damaged
     group.kill("n2", "n3")
-    shutil.rmtree(group.folder / "n3")  # so that only the recovered copy has the entries
+    shutil.rmtree(group.folder / "n3")
+    shutil.copytree(behind, group.folder / "n3")  # so that only the recovered copy has the entries
     group.start(("n1", "n3"))
     assert {key: group.get(key) for key in entries} == entries
 
@@ -206,12 +221,13 @@ def test_a_running_server_is_not_recovered_into_another_directory(
 
 
 def test_a_server_that_has_moved_can_be_recovered(group: Group) -> None:
-    group.start(("n1",))
-    group.kill("n1")
+    group.start(NAMES)
+    group.wait_until(have_started)
+    group.kill(*NAMES)
     (group.folder / "n1" / JOURNAL).write_bytes(b"#raft-journal 2 damaged")
     moved = Group(group.folder)
     group.addresses, group.peers = moved.addresses, moved.peers
-    group.start(("n2", "n3"))
+    group.start(("n2", "n3"), "--new-addresses")
     refused = command(*group.arguments("n1", "--new-addresses"))
     done = command(*shlex.split(refused.stderr.splitlines()[-1])[1:], "--timeout", LONG - 10)
     assert done.returncode == 0, done.stderr
@@ -343,6 +359,7 @@ def test_a_follower_catches_up_on_a_large_snapshot(group: Group) -> None:
     group.put({f"key{n}": "x" * (MIB // 2) for n in range(5)})
     time.sleep(0.3)  # the leader's attempts to reach n3 fail meanwhile
     group.start(("n3",))
+    group.wait_until(have_started)
     group.kill("n1")
     group.put({"after": "1"})  # needs n3
     assert "n3: restored a snapshot" in group.kill("n3")
