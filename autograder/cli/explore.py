@@ -13,8 +13,9 @@ from time import monotonic
 
 import click
 
+from autograder.catalog import own_files
 from autograder.cli.exits import RIGHT, UNDECIDED, WRONG, emit, exit_with
-from autograder.cli.options import Number, Output, option_with_default
+from autograder.cli.options import Number, Output, option_with_default, solution_dir
 from autograder.cli.runtime import InputError, input_errors
 from autograder.explorer import loading, session
 from autograder.explorer.report import DEFAULT_SECONDS, DEFAULT_WIDTH, OWN_CODE, describe
@@ -22,7 +23,7 @@ from autograder.explorer.scenario import Scenario
 from autograder.explorer.simulator import SEED
 from autograder.grading.locations import locate_labs
 from autograder.report.wrapping import terminal_width, wrap
-from autograder.shell import quote, quote_path
+from autograder.shell import display_path, quote, quote_path
 from autograder.verdict import Verdict
 from labs.node.hosts.load import split_program
 
@@ -88,16 +89,19 @@ def explore_command(
     def run() -> int:
         directory, located = locate_labs(root)
         scenario, arguments, others = _select(directory, lab or located, selection)
+        if root == Path():
+            emit(f"Running the code in {quote_path(display_path(directory))}.", err=True)
+        files = solution_dir(directory, own_files())
         width = terminal_width(DEFAULT_WIDTH)
         emit(wrap(f"{describe(scenario)}\n{OWN_CODE}\n", width))
         if replay is not None:
-            result = session.run_replay(scenario, directory, replay, SEED if seed is None else seed)
+            result = session.run_replay(scenario, files, replay, SEED if seed is None else seed)
             emit(result.log())
         else:
             command = session.shell_command(f"{quote_path(directory)} {arguments}")
             with _progress() as progress:
                 result = session.run_search(
-                    scenario, directory, faults, seconds, random, command, progress
+                    scenario, files, faults, seconds, random, command, progress
                 )
         emit(result.text(width))
         if (page := result.diagram()) is not None:

@@ -5,14 +5,14 @@ from __future__ import annotations
 import math
 import os
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from pathlib import Path
 from typing import Any, TypeVar
 
 import click
 
 from autograder.catalog import LABS
-from autograder.project import default_solution_dir
+from autograder.shell import display_path, quote_path
 
 Command = TypeVar("Command", bound="Callable[..., Any] | click.Command")
 
@@ -37,12 +37,32 @@ ASSIGNMENT = _AssignmentName(sorted(LABS))
 
 
 def solution_dir_option(programs: str) -> Callable[[Command], Command]:
-    """Return the `--root` option for a command. `programs` names the programs that it runs."""
+    """Return the `--root` option, for `solution_dir`. `programs` names the programs that it selects."""
     help = (
-        f"The solution directory whose {programs} to run. "
-        "Default: solutions/ if it exists, otherwise your own files in labs/."
+        f"The solution directory whose {programs} to run. Default: your labs/ once you have written "
+        "that code, and until then solutions/ if it exists."
     )
-    return click.option("--root", type=FOLDER, default=_default_root, help=help)
+    return click.option("--root", type=FOLDER, help=help)
+
+
+def solution_dir(root: Path | None, files: Collection[str]) -> Path:
+    """Return the directory from which the current command runs files such as `kv/server.py`.
+
+    `root` is the value of `--root`. Whatever it leaves open is reported on standard error. If a
+    notebook's cell counts instead of a file, the result is a copy that lasts until the command ends.
+    """
+    from autograder.grading import solution_choice as choice  # slow to import
+    from autograder.grading.notebook.file_sync import counted_files, sync_warnings
+
+    own = root or choice.own_solution_dir()
+    root = root or _default_root(files)
+    for lab in sorted(choice.labs_of(files)):
+        for warning in sync_warnings((own or root) / lab, LABS[lab], cells_count=True):
+            click.echo(warning, err=True)
+    if cells := choice.files_in_cells(root, files):
+        click.echo(f"Using the saved notebook cells of {', '.join(cells)}.", err=True)
+        return click.get_current_context().with_resource(counted_files(root))
+    return root
 
 
 def option_with_default(
@@ -63,12 +83,23 @@ def settings_option(default: str) -> Callable[[Command], Command]:
     return click.option("--course", type=click.Path(path_type=Path), help=help)
 
 
-def _default_root() -> Path:
-    if (root := default_solution_dir()) is None:
+def _default_root(files: Collection[str]) -> Path:
+    from autograder.grading import solution_choice as choice
+
+    if (root := choice.choose_solution_dir(files)) is None:
         raise click.UsageError(
             "the reference solutions are only available in a clone of the course. Specify the "
             "directory with your own files, for example --root labs."
         )
+    reference = quote_path(display_path(choice.REFERENCE))
+    if root == choice.REFERENCE:
+        click.echo(f"Running the reference solution in {reference}.", err=True)
+        return root
+    text = f"Running your code in {quote_path(display_path(root))}."
+    if unwritten := sorted(choice.labs_of(files) - choice.written_labs(root, files)):
+        text += f" Not written yet: {', '.join(unwritten)}."
+        text += f" For the reference, add --root {reference}." if choice.REFERENCE.is_dir() else ""
+    click.echo(text, err=True)
     return root
 
 

@@ -19,7 +19,7 @@ from typing import NamedTuple
 
 import pytest
 
-from autograder.catalog import LABS, RENAMED_TESTS, REPOSITORY, Lab, MissingSuite
+from autograder.catalog import LABS, RENAMED_TESTS, REPOSITORY, SUITES, Lab, MissingSuite, own_files
 from autograder.grading import instructor_tests
 from autograder.grading.course_points import PointsError, for_practice, is_working_in
 from autograder.grading.locations import (
@@ -33,6 +33,12 @@ from autograder.grading.locations import (
 from autograder.grading.options import flag
 from autograder.grading.own_tests import find_test_files
 from autograder.grading.progress.checklist import assigned_steps
+from autograder.grading.solution_choice import (
+    REFERENCE,
+    choose_solution_dir,
+    own_solution_dir,
+    written_labs,
+)
 from autograder.grading.tests import listing_command, pytest_targets, tests_by_module
 from autograder.own_labs import HIDDEN_DIR, lab_of_test
 from autograder.steps import steps_named
@@ -269,7 +275,7 @@ def _parse_printed_name(path: Path, test: str, root: Path | None) -> _Target | N
 
 
 def _root_of_own_tests(arguments: Sequence[str]) -> Path | None:
-    """Return the solution directory for the first argument that is a student's test file or directory."""
+    """Return the solution directory for the first argument that is a suite's or a student's test."""
     for argument in arguments:
         if root := solution_dir_for(Path(os.path.abspath(argument.partition("::")[0]))):
             return root
@@ -277,17 +283,19 @@ def _root_of_own_tests(arguments: Sequence[str]) -> Path | None:
 
 
 def solution_dir_for(path: Path) -> Path | None:
-    """Return the solution directory that a student's own test runs against without `--root`."""
+    """Return the solution directory that a suite or a student's own test runs against without `--root`."""
+    if path.is_relative_to(SUITES):
+        lab = LABS.get(next(iter(path.relative_to(SUITES).parts), ""))
+        return choose_solution_dir(lab.files if lab else own_files())
     if is_course_file(path) or not os.path.exists(path) or is_clone(path):
         return None
     root = nearest_solution_dir(path if path.is_dir() else path.parent)
-    if (
-        root
-        and not path.is_relative_to(root)
-        and root.parent == REPOSITORY
-        and is_clone(REPOSITORY)
-    ):
-        return REPOSITORY / "solutions"  # as for the suites' own files
+    if root is None:
+        own = own_solution_dir()
+        return own if own and written_labs(own, own_files()) else None
+    is_beside = not path.is_relative_to(root) and root.parent == REPOSITORY
+    if is_beside and is_clone(REPOSITORY) and not written_labs(root, own_files()):
+        return REFERENCE
     return root
 
 

@@ -15,6 +15,7 @@ from labs.node import Node
 from labs.node.hosts.launchers import Launcher, Outcome, Tasks, Threads
 from mapreduce.app import App
 from mapreduce.coordinator import Coordinator
+from mapreduce.runner_checks import Unusable, WithoutBom, claim
 from mapreduce.worker import Worker
 
 HOSTS = ("inline", "thread", "process")
@@ -24,10 +25,6 @@ PARTING = 3.0  # seconds that workers have to exit after the coordinator exits
 EARLY = 10.0  # seconds that the coordinator has to exit after the last worker exits
 
 Progress = Callable[[int, int, str], None]  # (completed tasks, total tasks, "map" or "reduce")
-
-
-class Unusable(ValueError):
-    """The job cannot start. The message is suitable for showing to the user."""
 
 
 class JobFailed(Exception):
@@ -49,44 +46,26 @@ def run(
 ) -> None:
     """Run a job that writes `mr-out-0`, `mr-out-1`, ... to `folder`.
 
-    `files` are absolute paths or paths relative to `folder`. Killed workers are replaced, up to
-    `replacements` times in total. A worker that fails with an error fails the job. No node is left
-    running, however the job ends.
+    `files` are UTF-8 text files, as absolute paths or paths relative to `folder`. Killed workers are
+    replaced, up to `replacements` times in total. A worker that fails with an error fails the job. No
+    node is left running, however the job ends.
 
     Raises:
         Unusable: The job cannot start.
         JobFailed: The job started but cannot finish.
     """
     directory = Path(folder).absolute()
-    check(files, directory, n_reduce, workers)
-    crew = make_crew(host) if isinstance(host, str) else host
-    try:
-        options = {"files": list(files), "n_reduce": n_reduce}
-        crew.start(coordinator, COORDINATOR, options, listens=True)
-        worker_options = {"coordinator": COORDINATOR, "app": app, "folder": str(directory)}
-        job = Job(crew, lambda id: crew.start(worker, id, worker_options))
-        job.replacements = 2 * workers + 3 if replacements is None else replacements
-        job.supervise(workers, Outputs(directory, len(files), n_reduce, progress))
-    finally:
-        crew.close()
-
-
-def check(files: Sequence[str], folder: Path, n_reduce: int, workers: int) -> None:
-    """Create `folder` if necessary, or raise `Unusable` if the job's arguments are invalid."""
-    if n_reduce < 1 or workers < 1:
-        raise Unusable("a job needs at least one reduce task and at least one worker")
-    for file in files:
-        if not os.access(folder / file, os.R_OK) or not (folder / file).is_file():
-            raise Unusable(f"cannot read {folder / file}: not a readable file")
-    try:
-        folder.mkdir(parents=True, exist_ok=True)
-        leftover = next(iter(sorted(folder.glob("mr-*"))), None)
-    except OSError as error:
-        raise Unusable(f"cannot use {folder}: {error.strerror}") from None
-    if leftover is not None:
-        raise Unusable(
-            f"{folder} contains {leftover.name} from another job: remove mr-* or use another directory"
-        )
+    with claim(files, directory, n_reduce, workers):
+        crew = make_crew(host) if isinstance(host, str) else host
+        try:
+            options = {"files": list(files), "n_reduce": n_reduce}
+            crew.start(coordinator, COORDINATOR, options, listens=True)
+            shared = {"coordinator": COORDINATOR, "app": WithoutBom(app), "folder": str(directory)}
+            job = Job(crew, lambda id: crew.start(worker, id, shared))
+            job.replacements = 2 * workers + 3 if replacements is None else replacements
+            job.supervise(workers, Outputs(directory, len(files), n_reduce, progress))
+        finally:
+            crew.close()
 
 
 def make_crew(host: str) -> Launcher:

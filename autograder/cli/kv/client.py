@@ -12,11 +12,11 @@ from typing import Any, TypeVar
 import click
 
 from autograder.catalog import GIVEN
-from autograder.cli.kv.options import DEFAULT_ADDRESS, format_address, load_errors
-from autograder.cli.options import FOLDER, Number, option_with_default
+from autograder.cli.kv.options import CLERK_FILE, DEFAULT_ADDRESS, format_address, load_errors
+from autograder.cli.options import FOLDER, Number, option_with_default, solution_dir
 from autograder.cli.runtime import InputError, RunError, parse_address
 from autograder.error_codes import MAYBE
-from autograder.project import default_solution_dir
+from autograder.grading.solution_choice import choose_solution_dir
 from autograder.services.kv.client import GrpcCaller, open_channel
 from autograder.services.kv.server import IsolatedHost
 from autograder.services.kv.solution import Clerk, Solution
@@ -32,9 +32,8 @@ _MAX_TIMEOUT = 86_400.0  # seconds
 _clerk_option = click.option(
     "--root",
     type=FOLDER,
-    default=default_solution_dir,
-    help="The solution directory whose clerk to run. Default: solutions/ if it exists, otherwise "
-    "your own files in labs/, otherwise a built-in clerk that never retries.",
+    help="The solution directory whose clerk to run. Default: your labs/ once you have written the "
+    "clerk, and until then solutions/ if it exists. Without either, a built-in clerk that never retries.",
 )
 _server_option = click.option(
     "--server",
@@ -109,6 +108,8 @@ def _run_operation(
     operation: Operation[T],
 ) -> T:
     """Run a clerk operation and return its result. See `clerk_errors` for the failures."""
+    if root or choose_solution_dir([CLERK_FILE]):
+        root = solution_dir(root, [CLERK_FILE])
     with load_errors():
         solution = Solution(root or GIVEN)
         clerk = solution.clerk_class() if root else solution.basic_clerk_class()

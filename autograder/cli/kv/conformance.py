@@ -15,8 +15,8 @@ from rich.console import Console
 from rich.text import Text
 
 from autograder.catalog import GIVEN
-from autograder.cli.kv.options import load_errors, root_option
-from autograder.cli.options import option_with_default
+from autograder.cli.kv.options import load_errors, root_option, server_files
+from autograder.cli.options import option_with_default, solution_dir
 from autograder.cli.runtime import InputError
 from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.services.kv.solution import Solution, find_backend
@@ -44,7 +44,7 @@ class Guarantee(NamedTuple):
     "--kills", click.IntRange(min=0), 100, "How many times to kill a real server process."
 )
 @option_with_default("--seed", int, 1, "The random seed.")
-def conformance(root: Path, storage: str, kills: int, seed: int) -> None:
+def conformance(root: Path | None, storage: str, kills: int, seed: int) -> None:
     """Check a storage backend against the storage lab's guarantees.
 
     The first checks test the backend's operations in a real directory. If it keeps its files on the
@@ -58,6 +58,7 @@ def conformance(root: Path, storage: str, kills: int, seed: int) -> None:
     """
     if not __debug__:
         raise InputError(ASSERTIONS_DISABLED)
+    root = solution_dir(root, server_files(storage))
     with load_errors():
         backend = Solution(root).backend(storage)
     console = Console()

@@ -15,9 +15,16 @@ from pathlib import Path
 
 import click
 
-from autograder.cli.kv.options import DEFAULT_ADDRESS, format_address, load_errors, root_option
-from autograder.cli.options import FOLDER, Number, option_with_default
-from autograder.cli.runtime import InputError, RunError, open_listener, parse_address
+from autograder.cli.kv.options import (
+    DEFAULT_ADDRESS,
+    format_address,
+    load_errors,
+    root_option,
+    server_files,
+)
+from autograder.cli.options import FOLDER, Number, option_with_default, solution_dir
+from autograder.cli.runtime import InputError, RunError, input_errors, open_listener, parse_address
+from autograder.services.kv.directory import claim_directory
 from autograder.services.kv.loss import RandomLoss
 from autograder.services.kv.server import IsolatedHost, Server
 from autograder.services.kv.solution import Solution
@@ -31,9 +38,10 @@ from labs.node.hosts.standalone_base import explain
 @click.option(
     "--storage",
     metavar="memory|file|lmdb|FILE.py:Class",
-    help="The storage backend. Default: none; kv/server.py keeps the entries in memory.",
+    help="The storage backend. Default: file with --folder. Otherwise none; kv/server.py keeps the "
+    "entries in memory.",
 )
-@click.option("--folder", type=FOLDER, help="The directory for the backend's files.")
+@click.option("--folder", type=FOLDER, help="The directory in which to store the entries.")
 @click.option(
     "--listen",
     default=DEFAULT_ADDRESS,
@@ -50,7 +58,7 @@ from labs.node.hosts.standalone_base import explain
 @option_with_default("--seed", int, 1, "The random seed for --loss.")
 @click.option("--until-stdin-ends", is_flag=True, help="Also stop when standard input is closed.")
 def serve(
-    root: Path,
+    root: Path | None,
     storage: str | None,
     folder: Path | None,
     listen: str,
@@ -63,11 +71,17 @@ def serve(
     Exit codes: 0 stopped by a signal, 1 the server failed, 2 invalid arguments or files.
     """
     logging.basicConfig(format="%(message)s", level=logging.WARNING)
-    with load_errors():
-        solution = Solution(root)
-        store = solution.store(storage)
+    if folder is not None and storage == "memory":
+        raise InputError("--storage memory stores nothing in --folder; remove one of the two")
     if folder is not None:
+        storage = storage or "file"
+    with load_errors():
+        solution = Solution(solution_dir(root, server_files(storage)))
+        store = solution.store(storage)
+    if folder is not None and storage is not None:
         check_writable(folder)
+        with load_errors(), input_errors(writing=folder):
+            claim_directory(folder, storage)
     elif store.blocks:
         raise InputError(f"--storage {storage} needs a directory for its files; pass --folder")
     host, port = parse_address(listen)

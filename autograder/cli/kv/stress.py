@@ -12,8 +12,8 @@ import click
 import msgspec
 from rich.console import Console
 
-from autograder.cli.kv.options import load_errors, root_option
-from autograder.cli.options import Output, option_with_default
+from autograder.cli.kv.options import CLERK_FILE, load_errors, root_option, server_files
+from autograder.cli.options import Output, option_with_default, solution_dir
 from autograder.cli.runtime import InputError, RunError, input_errors, interruptible
 from autograder.services.kv.solution import BACKENDS, Solution
 from autograder.services.kv.stress.client import total_stats
@@ -60,7 +60,7 @@ def _print_example(context: click.Context, _: click.Parameter, requested: bool) 
     help="Print an example CONFIG.json and exit.",
 )
 def stress_command(
-    root: Path, config_file: Path, storage: str | None, seed: int, json_file: Path | None
+    root: Path | None, config_file: Path, storage: str | None, seed: int, json_file: Path | None
 ) -> None:
     """Stress-test a store for linearizability and durability.
 
@@ -75,6 +75,7 @@ def stress_command(
     """
     with input_errors(ConfigError):
         config = read_config(config_file)
+    root = solution_dir(root, [*server_files(storage), CLERK_FILE])
     with load_errors():
         solution = Solution(root)
         if storage == "all":

@@ -17,9 +17,16 @@ import click
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 
-from autograder.cli.mapreduce.solution import load_solution
+from autograder.catalog import LABS
+from autograder.cli.mapreduce.solution import Solution, load_solution
 from autograder.cli.mapreduce.stress import run_stress
-from autograder.cli.options import FOLDER, Number, option_with_default, solution_dir_option
+from autograder.cli.options import (
+    FOLDER,
+    Number,
+    option_with_default,
+    solution_dir,
+    solution_dir_option,
+)
 from autograder.cli.runtime import InputError, interruptible, open_listener, parse_address
 from labs.node.hosts.tcp import TcpHost
 
@@ -81,7 +88,7 @@ def mapreduce() -> None:
 )
 @_files_argument
 def run(
-    root: Path,
+    root: Path | None,
     name: str,
     settings: tuple[str, ...],
     host: str,
@@ -90,11 +97,11 @@ def run(
     out: Path,
     files: tuple[Path, ...],
 ) -> None:
-    """Run a whole job on FILES on this machine.
+    """Run a whole job on FILES, which must be UTF-8 text, on this machine.
 
     Exit codes: 0 success, 1 the job failed, 2 invalid arguments or files.
     """
-    solution = load_solution(root)
+    solution = _load(root)
     app = solution.make_app(name, _parse_settings(settings))
     start = time.monotonic()
     with interruptible(), solution.errors(), _progress_bars() as progress:
@@ -112,15 +119,14 @@ def run(
 )
 @_files_argument
 def sequential(
-    root: Path, name: str, settings: tuple[str, ...], out: Path, files: tuple[Path, ...]
+    root: Path | None, name: str, settings: tuple[str, ...], out: Path, files: tuple[Path, ...]
 ) -> None:
     """Run a job on FILES sequentially, to get the expected output."""
-    solution = load_solution(root)
+    solution = _load(root)
     app = solution.make_app(name, _parse_settings(settings))
-    with interruptible(), solution.errors():
-        inputs = _input_paths(out, files)
-        solution.runner.check(inputs, out.absolute(), 1, 1)
-        text = solution.sequential(app, inputs, out.absolute())
+    inputs = _input_paths(out, files)
+    with interruptible(), solution.errors(), solution.runner.claim(inputs, out.absolute(), 1, 1):
+        text = solution.sequential(solution.runner.WithoutBom(app), inputs, out.absolute())
         unfinished = out / ".mr-out-0"
         unfinished.write_bytes(text.encode())
         unfinished.replace(out / "mr-out-0")
@@ -139,17 +145,17 @@ def sequential(
 @_folder_option
 @_files_argument
 def coordinator(
-    root: Path, place: str, reduces: int, folder: Path, files: tuple[Path, ...]
+    root: Path | None, place: str, reduces: int, folder: Path, files: tuple[Path, ...]
 ) -> None:
     """Run the coordinator of a job on FILES until the job completes.
 
     Files inside the shared directory are passed to workers as relative paths, so each machine may
     mount the directory at a different path.
     """
-    solution = load_solution(root)
-    with interruptible(), solution.errors():
-        inputs = _input_paths(folder, files)
-        solution.runner.check(inputs, folder.absolute(), reduces, 1)
+    solution = _load(root)
+    inputs = _input_paths(folder, files)
+    claim = solution.runner.claim(inputs, folder.absolute(), reduces, 1)
+    with interruptible(), solution.errors(), claim:
         listener = open_listener(place)
         host, port = listener.getsockname()[:2]
         click.echo(f"the coordinator listens on {host}:{port}", err=True)
@@ -165,10 +171,12 @@ def coordinator(
 @_app_option
 @_set_option
 @_folder_option
-def worker(root: Path, place: str, name: str, settings: tuple[str, ...], folder: Path) -> None:
+def worker(
+    root: Path | None, place: str, name: str, settings: tuple[str, ...], folder: Path
+) -> None:
     """Run a worker until the coordinator's job completes."""
-    solution = load_solution(root)
-    app = solution.make_app(name, _parse_settings(settings))
+    solution = _load(root)
+    app = solution.runner.WithoutBom(solution.make_app(name, _parse_settings(settings)))
     if not folder.is_dir():
         raise InputError(f"{folder} is not a directory; pass the one that the coordinator uses")
     id = f"worker-{socket.gethostname()}-{os.getpid()}"
@@ -188,7 +196,7 @@ def worker(root: Path, place: str, name: str, settings: tuple[str, ...], folder:
 )
 @click.option("--runs", type=click.IntRange(min=1), help="The number of jobs on each host.")
 @option_with_default("--seed", int, 1, "The random seed of the first job.")
-def stress(root: Path, seconds: float | None, runs: int | None, seed: int) -> None:
+def stress(root: Path | None, seconds: float | None, runs: int | None, seed: int) -> None:
     """Run jobs while killing workers at random, and check the output.
 
     Jobs run on each host (inline, thread and process), and their output is compared with that of a
@@ -196,11 +204,15 @@ def stress(root: Path, seconds: float | None, runs: int | None, seed: int) -> No
 
     Exit codes: 0 all outputs were correct, 1 an output was wrong, 2 invalid arguments or files.
     """
-    solution = load_solution(root)
+    solution = _load(root)
     if seconds is None and runs is None:
         seconds = 30.0
     with interruptible(), solution.errors():
         sys.exit(run_stress(solution, seconds, runs, seed))
+
+
+def _load(root: Path | None) -> Solution:
+    return load_solution(solution_dir(root, LABS["mapreduce"].files))
 
 
 def _parse_settings(settings: tuple[str, ...]) -> dict[str, str]:

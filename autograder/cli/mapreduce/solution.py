@@ -24,7 +24,8 @@ class Solution:
         self.sequential = load.load("mapreduce/sequential.py:sequential")
         self.merged = load.load("mapreduce/sequential.py:merged")
         self.app = load.import_file("mapreduce/app.py")
-        self.runner = load.import_file("mapreduce/runner.py")
+        # A solution directory may have a copy from an earlier release.
+        self.runner = load.load_file(str(GIVEN / "mapreduce" / "runner.py"))
 
     def make_app(self, name: str, settings: Mapping[str, str]) -> Any:
         """Load an application, or raise `InputError` if it is missing or cannot be imported."""

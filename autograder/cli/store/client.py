@@ -13,7 +13,8 @@ import click
 from autograder.cli.kv.client import UnknownOutcome, clerk_errors, timeout_option, version_option
 from autograder.cli.kv.options import format_address, load_errors
 from autograder.cli.runtime import InputError, RunError
-from autograder.cli.store.options import peers_option, root_option, sharded_option
+from autograder.cli.store.options import peers_option, root_option, sharded_option, store_dir
+from autograder.services.store.admission import describe_wait
 from autograder.services.store.client import fetch_statuses, find_leader, run_client
 from autograder.services.store.limits import FULL
 from autograder.services.store.quota import fetch_usage
@@ -32,7 +33,9 @@ T = TypeVar("T")
 @timeout_option
 @sharded_option
 @click.argument("key")
-def get(root: Path, peers: dict[str, Address], timeout: float, sharded: bool, key: str) -> None:
+def get(
+    root: Path | None, peers: dict[str, Address], timeout: float, sharded: bool, key: str
+) -> None:
     """Print the value of KEY, and its version on standard error.
 
     Exit codes: 0 success, 1 the key does not exist, 2 invalid arguments or no reply.
@@ -53,7 +56,7 @@ def get(root: Path, peers: dict[str, Address], timeout: float, sharded: bool, ke
 @click.argument("key")
 @click.argument("value")
 def put(
-    root: Path,
+    root: Path | None,
     peers: dict[str, Address],
     timeout: float,
     sharded: bool,
@@ -88,6 +91,9 @@ def status(peers: dict[str, Address]) -> None:
         if reply is None:
             click.echo(f"{name}  {address}  no reply")
             continue
+        if reply.waits_for:
+            click.echo(f"{name}  {address}  {describe_wait(reply.waits_for)}")
+            continue
         if reply.disk_error:
             click.echo(
                 f"{name}  {address}  cannot write in term {reply.term}, disk error: {reply.disk_error}"
@@ -114,7 +120,7 @@ def status(peers: dict[str, Address]) -> None:
 
 
 def _run_operation(
-    root: Path,
+    root: Path | None,
     peers: dict[str, Address],
     timeout: float,
     sharded: bool,
@@ -123,7 +129,7 @@ def _run_operation(
 ) -> T:
     """Run a clerk operation and return its result. See `clerk_errors` for the failures."""
     with load_errors():
-        clerk = (ShardedSolution if sharded else Solution)(root).clerk()
+        clerk = (ShardedSolution if sharded else Solution)(store_dir(root, sharded)).clerk()
 
     async def run(node: Node) -> T:
         try:
@@ -132,6 +138,8 @@ def _run_operation(
             for name, reply in (await fetch_statuses(node, [*peers])).items():
                 if reply is not None and reply.disk_error:
                     click.echo(f"{name} has a disk error: {reply.disk_error}", err=True)
+                elif reply is not None and reply.waits_for:
+                    click.echo(f"{name} {describe_wait(reply.waits_for)}", err=True)
             raise
 
     with clerk_errors("the group", timeout, indefinite_error):

@@ -18,7 +18,7 @@ from rich.table import Table
 from autograder.cli.kv.options import load_errors
 from autograder.cli.options import Number, Output, option_with_default
 from autograder.cli.runtime import RunError, interruptible
-from autograder.cli.store.options import root_option
+from autograder.cli.store.options import root_option, store_dir
 from autograder.services.store.client import find_leader, run_client
 from autograder.services.store.demo import (
     GROUP_NAMES,
@@ -66,7 +66,7 @@ _SHARD_SYMBOL = "\N{BLACK SQUARE} "
     help="Write all operations and kills to this file, for `autograder check`.",
 )
 def demo(
-    root: Path,
+    root: Path | None,
     seconds: float,
     kills: int,
     groups: int,
@@ -79,6 +79,7 @@ def demo(
 
     Exit codes: 0 the check passed, 1 it failed or the store crashed or stalled, 2 invalid files.
     """
+    root = store_dir(root, groups > 1)
     with load_errors():
         solution = ShardedSolution(root) if groups > 1 else Solution(root)
         solution.server(), solution.raft()

@@ -11,7 +11,7 @@ import click
 
 from autograder.cli.kv.options import load_errors
 from autograder.cli.runtime import InputError, RunError
-from autograder.cli.store.options import Peers, peers_option, root_option
+from autograder.cli.store.options import Peers, peers_option, root_option, store_dir
 from autograder.error_codes import WRONG_GROUP
 from autograder.services.store.client import fetch_statuses, find_leader, run_client
 from autograder.services.store.limits import FULL, with_reserve
@@ -36,7 +36,9 @@ T = TypeVar("T")
 @peers_option
 @click.argument("group")
 @click.argument("servers", type=Peers())
-def join(root: Path, peers: dict[str, Address], group: str, servers: dict[str, Address]) -> None:
+def join(
+    root: Path | None, peers: dict[str, Address], group: str, servers: dict[str, Address]
+) -> None:
     """Add GROUP to a sharded store, and move its share of the shards to it.
 
     SERVERS lists the group's servers as NAME=HOST:PORT,... They must be running with `--sharded`.
@@ -45,7 +47,8 @@ def join(root: Path, peers: dict[str, Address], group: str, servers: dict[str, A
     Exit codes: 0 the shards have moved, 1 a group is full or did not reply for a minute, 2
     invalid arguments.
     """
-    solution, config = _load_solution(root), _fetch_config(root, peers)
+    solution = _load_solution(root)
+    config = _fetch_config(solution, peers)
     if not group.isidentifier():
         raise InputError(f"{group!r:.40} is not a valid group name; use letters and digits")
     _check_names(peers, config, group, server_specs(servers))
@@ -58,7 +61,7 @@ def join(root: Path, peers: dict[str, Address], group: str, servers: dict[str, A
 @root_option
 @peers_option
 @click.argument("group")
-def leave(root: Path, peers: dict[str, Address], group: str) -> None:
+def leave(root: Path | None, peers: dict[str, Address], group: str) -> None:
     """Move all shards of GROUP to the other groups, and remove it.
 
     --peers is the group that stores the configuration.
@@ -66,7 +69,8 @@ def leave(root: Path, peers: dict[str, Address], group: str) -> None:
     Exit codes: 0 the group was removed, 1 a group is full or did not reply for a minute, 2
     invalid arguments.
     """
-    solution, config = _load_solution(root), _fetch_config(root, peers)
+    solution = _load_solution(root)
+    config = _fetch_config(solution, peers)
     if config is not None and {*config.groups} == {group}:
         raise InputError(f"{group} is the last group: its keys would be lost")
     if config is not None and group in config.groups:
@@ -77,19 +81,19 @@ def leave(root: Path, peers: dict[str, Address], group: str) -> None:
 @click.command()
 @root_option
 @peers_option
-def groups(root: Path, peers: dict[str, Address]) -> None:
+def groups(root: Path | None, peers: dict[str, Address]) -> None:
     """Print the groups of a sharded store and their shards.
 
     --peers is the group that stores the configuration.
 
     Exit codes: 0 success, 1 no group has joined yet, 2 invalid arguments.
     """
-    _print_config(_fetch_config(root, peers))
+    _print_config(_fetch_config(_load_solution(root), peers))
 
 
-def _load_solution(root: Path) -> ShardedSolution:
+def _load_solution(root: Path | None) -> ShardedSolution:
     with load_errors():
-        return ShardedSolution(root)
+        return ShardedSolution(store_dir(root, sharded=True))
 
 
 def _check_names(peers: dict[str, Address], config: Any, group: str, servers: list[str]) -> None:
@@ -172,9 +176,8 @@ def _reconfigure(
     _print_config(_call_with_timeout(peers, lambda node: fetch_config(solution, node, [*peers])))
 
 
-def _fetch_config(root: Path, peers: dict[str, Address]) -> Any:
+def _fetch_config(solution: ShardedSolution, peers: dict[str, Address]) -> Any:
     """Return the configuration, or None if no group has joined yet."""
-    solution = _load_solution(root)
     try:
         return _call_with_timeout(peers, lambda node: fetch_config(solution, node, [*peers]))
     except TimeoutError:

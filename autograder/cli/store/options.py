@@ -2,11 +2,18 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import click
 
-from autograder.cli.options import directory_option, option_with_default, solution_dir_option
+from autograder.catalog import LABS
+from autograder.cli.options import (
+    directory_option,
+    option_with_default,
+    solution_dir,
+    solution_dir_option,
+)
 from autograder.cli.runtime import InputError, parse_address
 from labs.node.hosts.tcp import Address
 
@@ -39,6 +46,12 @@ def check_member(name: str, peers: dict[str, Address]) -> None:
     """Reject a server name that is not in `--peers`."""
     if name not in peers:
         raise InputError(f"{name!r:.40} is not in --peers, which lists {', '.join(peers)}")
+
+
+def store_dir(root: Path | None, sharded: bool) -> Path:
+    """See `solution_dir`. Clients decide by the same labs as servers, so that both run one solution."""
+    labs = ("raft", "replicated", "shards") if sharded else ("raft", "replicated")
+    return solution_dir(root, [file for lab in labs for file in LABS[lab].files])
 
 
 id_option = click.option("--id", "name", required=True, help="This server's name in --peers.")

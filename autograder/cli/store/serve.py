@@ -26,10 +26,11 @@ from autograder.cli.store.options import (
     new_addresses_option,
     peers_option,
     root_option,
+    store_dir,
 )
 from autograder.services.store.client import run_client
 from autograder.services.store.directory import check_directory, journal_errors, locked
-from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
+from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected, WrongDirectory
 from autograder.services.store.host import ReplicaHost
 from autograder.services.store.identity import Identity, format_peers
 from autograder.services.store.journal import use_installed_journal
@@ -42,6 +43,11 @@ from autograder.services.store.solution import Solution
 from labs.node import Node
 from labs.node.hosts.standalone_base import explain
 from labs.node.hosts.tcp import Address
+
+_KEEP_FILES = (
+    "Do not delete or edit the files: a server that forgets its votes and log entries can make the "
+    "group lose acknowledged writes."
+)
 
 
 @click.command()
@@ -73,7 +79,7 @@ from labs.node.hosts.tcp import Address
     "Refuse a put that would make the group's snapshot larger than this many bytes.",
 )
 def serve(
-    root: Path,
+    root: Path | None,
     peers: dict[str, Address],
     name: str,
     folder: Path,
@@ -86,8 +92,8 @@ def serve(
     """Run one server of a group until Ctrl-C or SIGTERM.
 
     The data directory remembers --id, --peers and --sharded from the first start. The server refuses to
-    start with other values, or if its data is damaged (see `recover`). It logs elections, snapshots and
-    errors to standard error.
+    start with other values, if its data is damaged, or if a peer knows it with another directory (see
+    `recover`). It logs elections, snapshots and errors to standard error.
 
     Exit codes: 0 stopped by a signal, 1 the server failed, 2 invalid arguments or files.
     """
@@ -97,6 +103,7 @@ def serve(
         raise InputError("--grpc cannot be used with --sharded, because a group has only some keys")
     identity, directory = Identity(name, peers, sharded), folder / name
     tcp = ReplicaHost(identity, directory.absolute())
+    root = store_dir(root, sharded)
     with load_errors():
         use_installed_journal()
         solution = ShardedSolution(root) if sharded else Solution(root)
@@ -154,7 +161,13 @@ def _directory_errors(directory: Path, advice: str) -> Iterator[None]:
         yield
     except DirectoryDamaged as error:
         problem = f"{directory.name} will not start, because {directory} is damaged: {error}."
-        raise InputError(f"{problem}\n{advice}") from None
+        raise InputError(f"{problem}\n{_KEEP_FILES}\n{advice}") from None
+    except WrongDirectory as error:
+        raise InputError(
+            f"{directory.name} cannot take part in its group: {directory.absolute()} {error}.\n"
+            "Start it with the --folder and in the working directory that it last used. "
+            f"If that data is lost, this server must be recovered.\n{advice}"
+        ) from None
     except DirectoryRejected as error:
         raise InputError(str(error)) from None
     except OSError as error:
@@ -164,15 +177,14 @@ def _directory_errors(directory: Path, advice: str) -> Iterator[None]:
 def _recovery_advice(identity: Identity, folder: Path, new_addresses: bool) -> str:
     if len(identity.peers) < 3:
         return (
-            "A group of fewer than three servers cannot recover safely. Keep the directory. You can "
+            "A group of fewer than three servers cannot recover safely. You can "
             "restore all servers from backups taken together, but later writes will be lost."
         )
     options = ["--id", identity.name, "--peers", format_peers(identity.peers), "--folder", folder]
     if new_addresses:
         options.append("--new-addresses")
     return (
-        "Do not delete or edit the files: a server that forgets its votes and log entries can make "
-        "the group lose acknowledged writes. While the other servers are running, recover it with:\n"
+        "While the other servers are running, recover it with:\n"
         f"    autograder store recover {shlex.join(map(str, options))}"
     )
 

@@ -1,9 +1,8 @@
 """An inverted index: the inputs in which each word occurs."""
 
-import re
 from collections.abc import Iterator
 
-WORD = re.compile(r"[^\W\d_]+")  # letters, of any alphabet
+from mapreduce.apps.words import find_words
 
 
 class InvertedIndex:
@@ -12,7 +11,7 @@ class InvertedIndex:
     def map(self, filename: str, contents: str) -> Iterator[tuple[str, str]]:
         """Emit `(word, filename)` once for each distinct word."""
         # A dict preserves insertion order, whereas a set's order differs between processes.
-        for word in dict.fromkeys(WORD.findall(contents)):
+        for word in dict.fromkeys(find_words(contents)):
             yield word, filename
 
     def reduce(self, key: str, values: list[str]) -> str:

@@ -1,10 +1,9 @@
 """Word count: the number of occurrences of each word across all inputs."""
 
-import re
 from collections import Counter
 from collections.abc import Iterator
 
-WORD = re.compile(r"[^\W\d_]+")  # letters, of any alphabet
+from mapreduce.apps.words import find_words
 
 
 class WordCount:
@@ -16,7 +15,7 @@ class WordCount:
 
     def map(self, filename: str, contents: str) -> Iterator[tuple[str, str]]:
         """Emit each distinct word with its count in this input."""
-        for word, count in Counter(WORD.findall(contents)).items():
+        for word, count in Counter(find_words(contents)).items():
             yield word, str(count)
 
     def reduce(self, key: str, values: list[str]) -> str:

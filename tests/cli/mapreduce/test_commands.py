@@ -24,6 +24,7 @@ from tests.cli.mapreduce.helpers import make_root, write_inputs
 from tests.helpers import write_root
 
 COMMAND = [sys.executable, "-m", "autograder", "mapreduce"]
+ROOT = "--root", str(REPOSITORY / "solutions")
 DEADLINE = 20  # seconds to wait for a process
 
 
@@ -35,13 +36,13 @@ def modules() -> Iterator[None]:
     load.restore_lab_modules(outer)
 
 
-def call(*arguments: str | Path) -> Result:
-    return CliRunner().invoke(mapreduce, list(map(str, arguments)))
+def call(verb: str, *arguments: str | Path) -> Result:
+    return CliRunner().invoke(mapreduce, [verb, *ROOT, *map(str, arguments)])
 
 
-def start(*arguments: str | Path) -> subprocess.Popen[str]:
+def start(verb: str, *arguments: str | Path) -> subprocess.Popen[str]:
     return subprocess.Popen(
-        [*COMMAND, *map(str, arguments)],
+        [*COMMAND, verb, *ROOT, *map(str, arguments)],
         env={**os.environ, "PYTHONPATH": str(REPOSITORY)},
         stderr=subprocess.PIPE,
         stdout=subprocess.PIPE,
@@ -134,6 +135,37 @@ def test_invalid_arguments_are_rejected(
     assert re.search(message, result.output), result.output
     assert isinstance(result.exception, SystemExit)
     assert not (tmp_path / "out").exists()
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        ["run", "--app", "word_count", "--out"],
+        ["sequential", "--app", "word_count", "--out"],
+        ["coordinator", "--listen", "no port", "--folder"],
+    ],
+)
+def test_input_that_is_not_utf_8_is_rejected(tmp_path: Path, command: list[str]) -> None:
+    (tmp_path / "names.txt").write_bytes("Müller".encode("latin-1"))
+    result = call(command[0], *command[1:], tmp_path / "out", tmp_path / "names.txt")
+    assert result.exit_code == 2
+    assert "names.txt is not UTF-8 text: it has the invalid byte 0xFC at offset 1" in result.output
+    assert not (tmp_path / "out").exists()
+
+
+@pytest.mark.parametrize("command", [["run", "--host", "inline"], ["sequential"]])
+def test_a_byte_order_mark_is_not_text(tmp_path: Path, command: list[str]) -> None:
+    (tmp_path / "book").write_text("the whale\n", encoding="utf-8-sig")
+    app = "--app", "word_search", "--set", "word=whale"
+    assert call(command[0], *command[1:], *app, "--out", tmp_path, tmp_path / "book").exit_code == 0
+    assert merged(tmp_path) == ["book:1\tthe whale"]
+
+
+def test_an_outdated_copy_of_the_runner_is_not_used(tmp_path: Path, inputs: list[Path]) -> None:
+    root = make_root(tmp_path / "root")
+    (root / "mapreduce" / "runner.py").write_text("raise ImportError('an outdated copy')\n")
+    result = call("run", "--root", root, "--app", "word_count", "--out", tmp_path / "o", *inputs)
+    assert result.exit_code == 0, result.output
 
 
 @pytest.mark.parametrize("place", ["here", "here:", ":x", "h:99999", "nowhere.invalid:1"])
@@ -264,7 +296,7 @@ class Blocks:
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
 @pytest.mark.parametrize("host", HOSTS)
-def test_interrupted_job_leaves_no_process(
+def test_interrupted_job_leaves_no_process_or_lock(
     tmp_path: Path, inputs: list[Path], number: signal.Signals, host: str
 ) -> None:
     fifo = tmp_path / "fifo"
@@ -278,9 +310,11 @@ def test_interrupted_job_leaves_no_process(
         "--host",
         host,
     ]
+    other: list[str | Path] = ["--app", "word_count", "--out", tmp_path / "out", inputs[0]]
     with start("run", *options, "--out", tmp_path / "out", inputs[0]) as job:
         with fifo.open(encoding="utf-8") as mapping:
             assert mapping.read() == "mapping"
+        refused = call("sequential", *other)
         children = psutil.Process(job.pid).children(recursive=True)
         assert (len(children) >= 3) == (host == "process")
         job.send_signal(number)
@@ -291,6 +325,8 @@ def test_interrupted_job_leaves_no_process(
     else:
         assert (code, output) == (128 + number, "interrupted\n")
     wait_until_dead(children)
+    assert (refused.exit_code, "another job is using" in refused.output) == (2, True)
+    assert call("sequential", *other).exit_code == 0  # the lock ended with its job
 
 
 def test_cpu_bound_worker_can_be_interrupted(tmp_path: Path, inputs: list[Path]) -> None:

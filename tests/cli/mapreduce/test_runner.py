@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import bz2
+import gzip
+import lzma
 import os
 import re
 import subprocess
 import sys
 import threading
+import tracemalloc
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
@@ -208,6 +212,61 @@ def test_output_of_another_job_is_preserved(lab: Solution, tmp_path: Path) -> No
     with pytest.raises(lab.runner.Unusable, match="contains mr-out-7 from another job"):
         lab.runner.run(lab.make_app("word_count", {}), [], tmp_path, 1, 1, "inline")
     assert (tmp_path / "mr-out-7").read_text(encoding="utf-8") == "precious\n"
+
+
+def test_two_jobs_cannot_share_a_directory(lab: Solution, tmp_path: Path) -> None:
+    app = lab.make_app("word_count", {})
+    with (
+        lab.runner.claim([], tmp_path, 1, 1),
+        pytest.raises(lab.runner.Unusable, match="another job is using"),
+    ):
+        lab.runner.run(app, [], tmp_path, 1, 1, "inline")
+    lab.runner.run(app, [], tmp_path, 1, 1, "inline")
+    assert os.listdir(tmp_path) == ["mr-out-0"]
+
+
+MIB = 1 << 20
+NOT_TEXT = {
+    "Latin-1": ("naïve".encode("latin-1"), "the invalid byte 0xEF at offset 2"),
+    "UTF-16": ("\ufeffwhale".encode("utf-16-le"), "the invalid byte 0xFF at offset 0"),
+    "UTF-16 LE": ("whale".encode("utf-16-le"), "a null byte at offset 1"),
+    "UTF-16 BE": ("whale".encode("utf-16-be"), "a null byte at offset 0"),
+    "gzip": (gzip.compress(b"whale"), "the invalid byte 0x8B at offset 1"),
+    "bzip2": (bz2.compress(b"whale"), ""),
+    "xz": (lzma.compress(b"whale"), "the invalid byte 0xFD at offset 0"),
+    "cut off": ("a水".encode()[:-1], "the invalid byte 0xE6 at offset 1"),
+    "between chunks": (b"a" * (MIB - 1) + b"\xe6a", f"the invalid byte 0xE6 at offset {MIB - 1}"),
+    "late null": (b"a" * (MIB + 5) + b"\0", f"a null byte at offset {MIB + 5}"),
+}
+
+
+@pytest.mark.parametrize("kind", NOT_TEXT)
+def test_input_that_is_not_utf_8_is_rejected(lab: Solution, tmp_path: Path, kind: str) -> None:
+    data, cause = NOT_TEXT[kind]
+    files = write_inputs(tmp_path)
+    (tmp_path / files[-1]).write_bytes(data)
+    with pytest.raises(lab.runner.Unusable, match=f"{files[-1]} is not UTF-8 text: it has {cause}"):
+        lab.runner.run(lab.make_app("word_count", {}), files, tmp_path, 1, 1, "inline")
+
+
+def test_a_large_input_is_checked_in_bounded_memory(lab: Solution, tmp_path: Path) -> None:
+    (tmp_path / "large").write_bytes("水".encode() * (8 * MIB))  # characters span the chunks
+    tracemalloc.start()
+    try:
+        with lab.runner.claim(["large"], tmp_path, 1, 1):
+            assert tracemalloc.get_traced_memory()[1] < 8 * MIB
+    finally:
+        tracemalloc.stop()
+
+
+def test_words_keep_their_accents_and_vowel_signs(lab: Solution) -> None:
+    text = "Mu\u0308ller Müller हिन्दी x1y\nMu ller ह"
+    counts = {"Müller": "2", "हिन्दी": "1", "x": "1", "y": "1", "Mu": "1", "ller": "1", "ह": "1"}
+    assert dict(lab.make_app("word_count", {}).map("f", text)) == counts
+    assert dict(lab.make_app("inverted_index", {}).map("f", text)).keys() == counts.keys()
+    for word, line in (("Mu", 2), ("ller", 2), ("ह", 2), ("Mu\u0308ller", 1), ("हिन्दी", 1)):
+        found = lab.make_app("word_search", {"word": word}).map("f", text)
+        assert list(found) == [(f"f:{line}", text.split("\n")[line - 1])]
 
 
 NOTEBOOK = """

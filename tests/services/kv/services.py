@@ -130,10 +130,10 @@ def make_root(folder: Path, changes: Mapping[str, tuple[str, str]]) -> Path:
 
 
 @contextmanager
-def started(*arguments: str | Path) -> Iterator[subprocess.Popen[str]]:
+def started(verb: str, *arguments: str | Path) -> Iterator[subprocess.Popen[str]]:
     """Start an `autograder kv` command in a subprocess, and kill it on exit."""
     with subprocess.Popen(
-        [*COMMAND, *map(str, arguments)],
+        [*COMMAND, verb, "--root", str(SOLUTIONS), *map(str, arguments)],
         env={**os.environ, "PYTHONPATH": str(REPOSITORY)},
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,

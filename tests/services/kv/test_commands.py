@@ -19,7 +19,7 @@ from autograder.cli.kv import kv
 from autograder.services.kv.loss import RandomLoss
 from labs.node.hosts import load
 from tests.helpers import write_root
-from tests.services.kv.services import DEADLINE, LONG_TIMEOUT, make_root, served, started
+from tests.services.kv.services import DEADLINE, LONG_TIMEOUT, SOLUTIONS, make_root, served, started
 
 
 @pytest.fixture(autouse=True)
@@ -30,8 +30,8 @@ def modules() -> Iterator[None]:
     load.restore_lab_modules(outer)
 
 
-def call(*arguments: str | Path) -> Result:
-    return CliRunner().invoke(kv, list(map(str, arguments)))
+def call(verb: str, *arguments: str | Path) -> Result:
+    return CliRunner().invoke(kv, [verb, "--root", str(SOLUTIONS), *map(str, arguments)])
 
 
 @pytest.fixture
@@ -52,9 +52,11 @@ def test_get_returns_the_value_of_an_earlier_put(
     tmp_path: Path, clerk: list[str | Path], storage: str | None
 ) -> None:
     backend = f"{REPOSITORY}/solutions/storage/file.py:FileStorage"
-    options: list[str | Path] = ["--folder", tmp_path / "new" / "folder"]
+    options: list[str | Path] = []
     if storage is not None:
         options += ["--storage", backend if storage == "FILE" else storage]
+    if storage not in (None, "memory"):
+        options += ["--folder", tmp_path / "new" / "folder"]
     with served(*options) as (_, address):
         at = ["--server", address, *clerk]
         result = call("put", "k", "水 and more", "--version", "0", *at)
@@ -77,20 +79,21 @@ def test_get_returns_the_value_of_an_earlier_put(
         assert call("get", "k", *at).stdout == "水 and more\n"
 
 
-@pytest.mark.parametrize("storage", ["file", "lmdb"])
-def test_only_disk_backends_survive_sigkill(
-    tmp_path: Path, clerk: list[str | Path], storage: str
+@pytest.mark.parametrize("storage", [[], ["--storage", "lmdb"]])
+def test_entries_in_a_folder_survive_sigkill(
+    tmp_path: Path, clerk: list[str | Path], storage: list[str]
 ) -> None:
-    for kept, name in ((True, storage), (False, "memory")):
-        options: list[str | Path] = ["--storage", name, "--folder", tmp_path]
-        with served(*options) as (server, address):
-            result = call("put", "k", name, "--version", "0", "--server", address, *clerk)
-            assert result.exit_code == 0
-            server.send_signal(signal.SIGKILL)
-            server.wait(DEADLINE)
-        with served(*options) as (_, address):
-            result = call("get", "k", "--server", address, *clerk)
-            assert (result.exit_code, result.stdout) == ((0, f"{name}\n") if kept else (1, ""))
+    options: list[str | Path] = [*storage, "--folder", tmp_path / "data"]
+    with served(*options) as (server, address):
+        assert call("put", "k", "v", "--version", "0", "--server", address, *clerk).exit_code == 0
+        server.send_signal(signal.SIGKILL)
+        server.wait(DEADLINE)
+    other = call(
+        "serve", "--storage", "file" if storage else "lmdb", "--listen", "none", *options[-2:]
+    )
+    assert (other.exit_code, "holds the data of --storage" in other.output) == (2, True)
+    with served(*options) as (_, address):
+        assert call("get", "k", "--server", address, *clerk).stdout == "v\n"
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
@@ -99,7 +102,8 @@ def test_signal_stops_the_server_cleanly(
     tmp_path: Path, number: signal.Signals, options: list[str]
 ) -> None:
     """With `--loss 100`, the server also has calls that it will never answer."""
-    with served("--folder", tmp_path, *options) as (server, address):
+    folder = ["--folder", str(tmp_path)] if "--storage" in options else []
+    with served(*folder, *options) as (server, address):
         if "--loss" in options:
             result = call("get", "k", "--server", address, "--timeout", "0.5")
             assert result.exit_code == 2
@@ -186,6 +190,10 @@ def test_unreachable_server_is_reported(nowhere: str) -> None:
         (["put", "k", "v", "--version", "-1"], "not in the range"),
         (["serve", "--storage", "cloud"], "unknown storage backend 'cloud'"),
         (["serve", "--storage", "file"], "--storage file needs a directory .* pass --folder"),
+        (
+            ["serve", "--storage", "memory", "--folder", "EMPTY"],
+            "memory stores nothing in --folder",
+        ),
         (["serve", "--storage", "no.py:X", "--folder", "EMPTY"], "the file no.py does not exist"),
         (["serve", "--storage", "PLAIN:Plain", "--folder", "EMPTY"], "is not a storage backend"),
         (["serve", "--storage", "PLAIN:plain", "--folder", "EMPTY"], "is not a class"),

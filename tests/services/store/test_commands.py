@@ -7,7 +7,6 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
 
 import pytest
 
@@ -17,6 +16,7 @@ from labs.node.hosts.tcp import listen
 from tests.warm import run_module
 
 LONG = 60  # seconds; generous enough for a busy machine
+ROOT = "--root", REPOSITORY / "solutions"
 
 
 def command(*words: object) -> subprocess.CompletedProcess[str]:
@@ -33,8 +33,8 @@ class Group:
 
     def ask(self, verb: str, *words: object) -> subprocess.CompletedProcess[str]:
         """Run an `autograder store` subcommand against the group."""
-        timeout = () if verb == "status" else ("--timeout", LONG - 10)
-        return command("store", verb, "--peers", self.peers, *timeout, *words)
+        options = () if verb == "status" else ("--timeout", LONG - 10, *ROOT)
+        return command("store", verb, "--peers", self.peers, *options, *words)
 
 
 @pytest.fixture(scope="module")
@@ -80,11 +80,11 @@ def killed_at_exit(server: subprocess.Popen[str]) -> Iterator[None]:
         server.kill()
 
 
-def test_grpc_gateway_serves_kv_clients(group: Group, tmp_path: Path) -> None:
+def test_grpc_gateway_serves_kv_clients(group: Group) -> None:
     with listen((LOOPBACK, 0)) as free:
         place = f"{LOOPBACK}:{free.getsockname()[1]}"
     group.servers.kill("n1")
-    serve_options = ["--peers", group.peers, "--folder", tmp_path, "--grpc", place]
+    serve_options = ["--peers", group.peers, "--folder", group.servers._folder, "--grpc", place]
     words = [
         sys.executable,
         "-m",

@@ -14,7 +14,7 @@ from autograder.catalog import REPOSITORY
 from autograder.services.store.client import fetch_statuses, find_leader, run_client
 from autograder.services.store.demo import LOOPBACK, Servers, free_ports, running
 from labs.node import Node
-from tests.services.store.test_commands import LONG, Group, command
+from tests.services.store.test_commands import LONG, ROOT, Group, command
 
 KEYS = [f"key {n}" for n in range(8)]
 
@@ -87,7 +87,7 @@ def test_keys_move_between_groups(groups: dict[str, Group]) -> None:
     assert move("leave", "A").startswith("B  B1=")
     first.servers.kill("A1")
     assert [ask("get", key, "--sharded") for key in KEYS] == ["new\n"] * len(KEYS)
-    rejected = command("store", "leave", "B", "--peers", store.peers)
+    rejected = command("store", "leave", "B", "--peers", store.peers, *ROOT)
     assert (rejected.returncode, rejected.stderr) == (
         2,
         "Error: B is the last group: its keys would be lost\n",
@@ -100,7 +100,7 @@ def test_directory_in_use_is_rejected(tmp_path: Path) -> None:
         group = Group(servers)
         assert group.ask("get", "nothing").returncode == 1  # waits until the server runs
         second = "store", "serve", "--id", "n1", "--peers", "n1=127.0.0.1:0", "--folder", tmp_path
-        result = command(*second)
+        result = command(*second, *ROOT)
     assert (result.returncode, result.stderr) == (
         2,
         f"Error: another server is using {tmp_path / 'n1'}; choose a different --folder\n",

@@ -35,9 +35,10 @@ class ServerOptions(NamedTuple):
 
     def arguments(self) -> list[str]:
         """Return the options as command-line arguments."""
-        common = {"root": self.root, "folder": self.folder, "loss": self.loss, "seed": self.seed}
+        common = {"root": self.root, "loss": self.loss, "seed": self.seed}
         storage = {} if self.storage is None else {"storage": self.storage}
-        options = {**common, **storage, "listen": "127.0.0.1:0"}
+        folder = {} if self.storage in (None, "memory") else {"folder": self.folder}
+        options = {**common, **storage, **folder, "listen": "127.0.0.1:0"}
         return [f"--{name}={value}" for name, value in options.items()]
 
 
