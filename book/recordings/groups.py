@@ -16,8 +16,8 @@ from typing import NamedTuple
 from autograder.services.store.client import fetch_statuses, find_leader
 from autograder.services.store.demo import LOOPBACK, NAMES, running
 from autograder.services.store.load import Load
-from autograder.services.store.replica import StatusOk
 from autograder.services.store.solution import Solution
+from autograder.services.store.status import StatusOk
 from book.recordings.etcd import STARTUP_TIMEOUT, etcd
 from book.recordings.etcd_clerk import EtcdClerk
 from book.recordings.grpc_channel import Channel
