@@ -87,7 +87,7 @@ def test_missing_lmdb_is_reported_before_any_run(config: Path, monkeypatch) -> N
     monkeypatch.setattr("autograder.services.kv.solution.find_spec", lambda name: None)
     result = stress(config, "--storage", "all")
     assert result.exit_code == 2
-    [message] = result.output.splitlines()
+    _, message = result.output.splitlines()  # the first line names the solution
     assert "pip install lmdb" in message
 
 

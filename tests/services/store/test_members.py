@@ -2,16 +2,23 @@
 
 from __future__ import annotations
 
+import asyncio
 from itertools import combinations
 from pathlib import Path
 
 import pytest
 
 from autograder.services.store import members
+from autograder.services.store.admission import GreetPeer
 from autograder.services.store.errors import DirectoryRejected
+from autograder.services.store.host import DiskFailed, ReplicaHost
+from autograder.services.store.identity import Identity
 from autograder.services.store.members import Member, Members, is_first_start, is_replaced
 from autograder.services.store.recovery import RecoveryFailed, safe_source
 from autograder.services.store.status import StatusOk
+from labs.node import Node, handler, messages
+from labs.node.hosts.tcp import TcpHost
+from labs.node.node import create
 from tests.services.store.test_journal import changed_bytes
 
 A, B, C, OTHER = map(Member, ("a", "b", "c", "other"))
@@ -87,3 +94,40 @@ def test_a_server_without_data_does_not_count_for_a_recovery() -> None:
     statuses = {"n2": StatusOk(5, True, 0), "n3": StatusOk(0, False, 0, waits_for=("n1",))}
     with pytest.raises(RecoveryFailed, match="a majority must be running"):
         safe_source(statuses, (), 3)
+
+
+def test_raft_exchanges_messages_only_once_a_majority_lists_the_server(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    five = GROUP | {"n4": Member("d"), "n5": Member("e")}
+    members.write_members(tmp_path, {"n1": A})
+    host = ReplicaHost(Identity("n1", dict.fromkeys(five, ("127.0.0.1", 0)), False), tmp_path)
+    sent: list[bytes] = []
+    monkeypatch.setattr(TcpHost, "transmit", lambda self, line: sent.append(line))
+    heard: list[str] = []
+
+    class Listener(Node):
+        @handler
+        async def failed(self, message: DiskFailed) -> None:
+            heard.append(message.server)
+
+    async def run() -> None:
+        receive = host.attach(create(Listener, host, {}))
+        for greeter, theirs, expected in (
+            ("n2", GROUP, []),  # two of five
+            ("n3", five | {"n5": OTHER, "n2": OTHER}, []),  # of another store
+            ("n4", {"n4": five["n4"]}, []),  # has yet to list n1
+            ("n4", five, ["n2", "n4"]),
+        ):
+            receive(messages.encode(greeter, "n1", GreetPeer(greeter, theirs), msg_id=1))
+            await asyncio.sleep(0)
+            sent.clear()
+            for peer in host.peers:
+                receive(messages.encode(peer, "n1", DiskFailed(peer, "")))
+                host.transmit(messages.encode("n1", peer, DiskFailed("n1", "")))
+            assert [messages.decode_envelope(line).dest for line in sent] == expected
+            await asyncio.sleep(0)
+            assert heard == expected
+
+    asyncio.run(run())
+    assert members.read_members(tmp_path, five) == five
