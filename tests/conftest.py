@@ -55,6 +55,12 @@ def pytest_runtest_logreport(report: pytest.TestReport) -> None:
         print(f"\nFAILED {report.nodeid}\n{report.longreprtext[-3000:]}", flush=True)
 
 
+@pytest.fixture(scope="session", autouse=True)
+def own_state_directory(tmp_path_factory: pytest.TempPathFactory) -> None:
+    """Keep the locations of the tests' servers out of the user's home directory."""
+    os.environ["XDG_STATE_HOME"] = str(tmp_path_factory.mktemp("state"))
+
+
 @pytest.fixture
 def no_dns(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make host names that end in `.invalid` fail to resolve, without sending a DNS query."""

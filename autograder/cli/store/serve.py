@@ -34,6 +34,7 @@ from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
 from autograder.services.store.host import ReplicaHost
 from autograder.services.store.identity import Identity, format_peers
 from autograder.services.store.journal import use_installed_journal
+from autograder.services.store.last_location import claim_location
 from autograder.services.store.limits import MAX_DATA
 from autograder.services.store.quota import enforce_quota
 from autograder.services.store.raft_proxy import Supervisor
@@ -118,6 +119,8 @@ def serve(
     advice = _recovery_advice(identity, folder, new_addresses)
     with _directory_errors(directory, advice), lock_directory(folder, name):
         check_directory(directory, identity, new_addresses)
+        if not folder.is_absolute():
+            claim_location(directory, identity)
         host, port = peers[name]
         listener = open_listener(format_address(host, port))
         if grpc is not None:
