@@ -58,6 +58,8 @@ class Lab:
         directory: The directory of an instructor's own lab, or "" for a built-in lab.
         modules: The names of an own lab's visible test modules.
         uses_errors_of: The earlier labs whose errors a built-in lab's programs also raise or receive.
+        provided: The other files that students of a built-in lab get from `solutions/LAB/`, relative to
+            that directory. The handout needs no entry, and any other file stays private.
     """
 
     name: str
@@ -76,6 +78,7 @@ class Lab:
     directory: str = ""
     modules: tuple[str, ...] = ()
     uses_errors_of: tuple[str, ...] = ()
+    provided: tuple[str, ...] = ()
 
     @property
     def given_dir(self) -> Path:
@@ -184,12 +187,21 @@ BUILT_IN = {
             "MapReduce",
             "a job produces the correct output despite crashes",
             ("mapreduce/messages.py", "mapreduce/coordinator.py", "mapreduce/worker.py"),
+            provided=(
+                "app.py",
+                "apps/inverted_index.py",
+                "apps/word_count.py",
+                "apps/word_search.py",
+                "runner.py",
+                "sequential.py",
+            ),
         ),
         Lab(
             "kv",
             "Versioned key/value store",
             "each put is applied at most once, and the store is linearizable",
             ("kv/server.py", "kv/clerk.py"),
+            provided=("messages.py",),
         ),
         Lab(
             "lock",
@@ -210,6 +222,7 @@ BUILT_IN = {
             "Exactly once",
             "each operation is applied exactly once, using bounded memory",
             ("exactly_once/server.py", "exactly_once/clerk.py"),
+            provided=("messages.py",),
         ),
         Lab(
             "storage",
@@ -217,6 +230,7 @@ BUILT_IN = {
             "acknowledged writes survive crashes and power failures",
             ("storage/file.py",),
             uses_errors_of=("kv",),
+            provided=("database.py", "memory.py", "server.py", "storage.py"),
         ),
         Lab(
             "gossip",
@@ -238,18 +252,21 @@ BUILT_IN = {
                 "gossip/read_uncommitted.py",
                 "gossip/read_committed.py",
             ),
+            provided=("journal.py", "services.py"),
         ),
         Lab(
             "quorum",
             "Quorum store",
             "linearizable reads and writes without a leader, while a minority is down",
             ("quorum/replica.py", "quorum/clerk.py"),
+            provided=("messages.py",),
         ),
         Lab(
             "raft",
             "Raft",
             "a replicated log that tolerates the failure of any minority",
             ("raft/raft.py", "raft/log.py"),
+            provided=("journal.py", "machine.py", "messages.py"),
         ),
         Lab(
             "replicated",
@@ -262,6 +279,7 @@ BUILT_IN = {
                 "replicated/once.py",
             ),
             uses_errors_of=("kv", "exactly_once"),
+            provided=("state.py",),
         ),
         Lab(
             "shards",
@@ -269,6 +287,7 @@ BUILT_IN = {
             "keys move between replica groups while clients keep writing",
             ("shards/spread.py", "shards/server.py", "shards/clerk.py", "shards/mover.py"),
             uses_errors_of=("replicated",),
+            provided=("config.py", "messages.py", "parts.py"),
         ),
         Lab(
             "twopc",
@@ -276,6 +295,7 @@ BUILT_IN = {
             "a transaction takes effect at all of its replica groups or at none",
             ("twopc/participant.py", "twopc/coordinator.py", "twopc/clerk.py"),
             uses_errors_of=("replicated",),
+            provided=("bank.py", "config.py", "messages.py"),
         ),
     )
 }

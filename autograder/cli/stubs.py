@@ -8,7 +8,8 @@ from pathlib import Path
 import click
 
 from autograder.catalog import REPOSITORY
-from autograder.course.stubs import StubsError, build, check
+from autograder.cli.runtime import input_errors
+from autograder.course.stubs import StubsError, build, check, undeclared_files
 
 
 @click.command("stubs")
@@ -31,11 +32,13 @@ from autograder.course.stubs import StubsError, build, check
     help="The directory for the stubs.",
 )
 def stubs_command(only_check: bool, solutions: Path, labs: Path) -> None:
-    """Generate the stubs in labs/ from solutions/."""
+    """Generate the stubs in labs/ from solutions/.
+
+    A file in labs/ that you have worked in is first copied to saved-work/. Files that you added stay.
+    """
     try:
-        messages = (
-            check(solutions, labs) if only_check else [c.done for c in build(solutions, labs)]
-        )
+        with input_errors(writing=None if only_check else labs):
+            messages = check(solutions, labs) if only_check else _build(solutions, labs)
     except StubsError as error:
         raise click.UsageError(str(error)) from None
     for line in messages:
@@ -43,3 +46,13 @@ def stubs_command(only_check: bool, solutions: Path, labs: Path) -> None:
     if only_check and messages:
         click.echo("Run `autograder stubs` to regenerate them.", err=True)
         sys.exit(1)
+
+
+def _build(solutions: Path, labs: Path) -> list[str]:
+    return [
+        *(change.done for change in build(solutions, labs)),
+        *(
+            f"{file} is left out, because autograder/catalog.py does not list it as `provided`."
+            for file in undeclared_files(solutions)
+        ),
+    ]

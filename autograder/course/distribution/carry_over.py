@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-import re
 from pathlib import Path
 from typing import Any
 
 from autograder.catalog import Lab
+from autograder.course.lab_files import GENERATED_ID
 from autograder.grading.notebook.cells import file_id, resolve_file
 from autograder.grading.notebook.file_sync import (
     SavedNotebook,
@@ -17,7 +17,6 @@ from autograder.grading.notebook.file_sync import (
 from autograder.grading.notebook.magics import MAGIC, split_cell
 from autograder.grading.notebook.versions import same_text
 
-_GENERATED_ID = re.compile(r"figure|(?:code|markdown|file|check|rules|hints)-\w+")
 Cell = dict[str, Any]
 
 
@@ -63,12 +62,12 @@ def _added_cells(notebook: Path, lab: Lab) -> list[Cell]:
         is_file = cell["cell_type"] == "code" and (
             source.lstrip("\n")[:1].isspace() or (header and resolve_file(header.name, lab))
         )
-        is_generated = _GENERATED_ID.fullmatch(cell["id"]) or "nbgrader" in cell["metadata"]
+        is_generated = GENERATED_ID.fullmatch(cell["id"]) or "nbgrader" in cell["metadata"]
         return bool(source.strip()) and not is_file and not is_generated
 
     try:
         cells = json.loads(notebook.read_bytes())["cells"]
-        has_our_ids = any(_GENERATED_ID.fullmatch(cell["id"]) for cell in cells)
+        has_our_ids = any(GENERATED_ID.fullmatch(cell["id"]) for cell in cells)
         return list(filter(is_added, cells)) if has_our_ids else []
     except (ValueError, LookupError, TypeError):  # without IDs, added cells cannot be recognized
         return []

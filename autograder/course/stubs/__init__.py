@@ -16,8 +16,16 @@ Start with `build` in `generate.py`, which also generates each lab's notebook, h
 is committed, and a test regenerates it.
 """
 
-from autograder.course.stubs.generate import Change, build, check
+from autograder.course.stubs.generate import Change, build, check, undeclared_files
 from autograder.course.stubs.markers import MarkerError, StubsError
 from autograder.course.stubs.source import stub_source
 
-__all__ = ["Change", "MarkerError", "StubsError", "build", "check", "stub_source"]
+__all__ = [
+    "Change",
+    "MarkerError",
+    "StubsError",
+    "build",
+    "check",
+    "stub_source",
+    "undeclared_files",
+]

@@ -2,23 +2,29 @@
 
 from __future__ import annotations
 
+import itertools
+import json
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from importlib.util import find_spec
 from pathlib import Path
 
-from autograder.catalog import BUILT_IN
+from autograder.catalog import BUILT_IN, Lab
+from autograder.course.lab_files import (
+    SAVED_WORK_DIR,
+    files_from_solution,
+    has_work,
+)
 from autograder.course.stubs.guidance import read_edition
 from autograder.course.stubs.markers import MarkerError, StubsError
 from autograder.course.stubs.source import stub_source
-from autograder.grading.fingerprints import FINGERPRINTS_FILE, add_fingerprints
-from autograder.grading.handout_rules import HINTS_FILE
+from autograder.grading.fingerprints import FINGERPRINTS_FILE, add_fingerprints, fingerprint
 from autograder.project import install_command
-from autograder.steps import STEPS_FILE
+from autograder.text_files import replace_file
 
-_DESIGN_NOTES = "DESIGN.md"  # explains a solution, so students must not get it
-_NOT_GENERATED = frozenset({"node"})  # directories in labs/
+_DESIGN_NOTES = "DESIGN.md"  # the book includes it
+_REPLACED_DIR = Path("_build", "replaced")  # beside labs/
 _ROW_WITHOUT_POINTS = re.compile(r"^(\| `(test_\w+)\.py`: .* \|) \|$", re.MULTILINE)
 
 
@@ -27,63 +33,85 @@ class Change:
     """A file in `labs/` whose contents (`found`) differ from the generated ones (`derived`).
 
     None means that the file does not exist.
+
+    Attributes:
+        has_work: Whether the file is edited code, or a notebook that was used.
+        copy: The place where `build` saved that work.
     """
 
     path: Path
     found: bytes | None = field(repr=False)
     derived: bytes | None = field(repr=False)
+    has_work: bool = False
+    copy: Path | None = None
 
     def __str__(self) -> str:
         if self.found is None:
             return f"{self.path} is missing."
         if self.derived is None:
-            return f"{self.path} is stale: it has no source in the solutions."
+            return f"{self.path} is stale: it is no longer part of its lab."
         return f"{self.path} differs from the generated version."
 
     @property
     def done(self) -> str:
         """The message to print after `apply`."""
-        return f"{self.path} was {'removed' if self.derived is None else 'written'}."
+        saved = f" Your version is now {self.copy}." if self.copy else ""
+        return f"{self.path} was {'removed' if self.derived is None else 'written'}.{saved}"
 
     def apply(self) -> None:
         if self.derived is None:
             self.path.unlink()
         else:
-            self.path.parent.mkdir(parents=True, exist_ok=True)
-            self.path.write_bytes(self.derived)
+            replace_file(self.path, self.derived)
 
 
 def build(solutions: Path, labs: Path) -> list[Change]:
-    """Regenerate the lab directories in `labs` from `solutions`, and return the changes.
+    """Regenerate the files that the catalog declares in `labs` from `solutions`, and return the changes.
 
-    A lab with a chapter in `book/`, next to `solutions`, also gets a notebook, hints and steps. Other
-    files in a lab's directory are removed. If `labs/fingerprints.json` exists, the new fingerprints are
-    added to it. The node library, other files directly in `labs`, and directories without a solution
-    are left alone.
+    A lab with a chapter in `book/`, next to `solutions`, also gets a notebook, hints and steps. The new
+    fingerprints are added to `labs/fingerprints.json`. A file that somebody added is left alone, and a
+    file with work is first copied to `saved-work/`, next to `labs`.
 
     Raises:
         StubsError: If a source is invalid. Nothing has been changed in that case.
     """
-    changes = _changes(solutions, labs)
+    changes = _save_old_versions(_changes(solutions, labs), labs)
     for change in changes:
         change.apply()
     return changes
 
 
 def check(solutions: Path, labs: Path, notebooks: bool = True) -> list[str]:
-    """Return a message for each change that `build` would make and each directory without a solution.
+    """Return a message for each change that `build` would make.
 
     Without `notebooks`, the notebooks, hints and steps are not checked.
 
     Raises:
         StubsError: If a source is invalid.
     """
-    known = _NOT_GENERATED | {lab.name for lab in _labs(solutions)}
-    unknown = [lab for lab in _subdirectories(labs) if lab.name not in known]
-    return [
-        *map(str, _changes(solutions, labs, notebooks)),
-        *(f"{lab} has no counterpart in {solutions}; remove it manually." for lab in unknown),
-    ]
+    return list(map(str, _changes(solutions, labs, notebooks)))
+
+
+def generated_files(solutions: Path, labs: Path, notebooks: bool = True) -> dict[Path, bytes]:
+    """Return the contents that `build` gives the labs' files, by path. Raises `StubsError`."""
+    names = (name for lab in _labs(solutions) for name in files_from_solution(lab))
+    files = {labs / n: _stub(solutions / n) for n in names if (solutions / n).is_file()}
+    return files | (_notebooks(solutions.parent / "book", labs, files) if notebooks else {})
+
+
+def undeclared_files(solutions: Path) -> list[Path]:
+    """Return the files in the subdirectories of `solutions` that `build` leaves out."""
+    declared = {solutions / name for lab in BUILT_IN.values() for name in files_from_solution(lab)}
+    return sorted(
+        path
+        for path in solutions.glob("*/**/*")
+        if path.is_file()
+        and path not in declared
+        and path.name != _DESIGN_NOTES
+        and not any(
+            part.startswith((".", "__pycache__")) for part in path.relative_to(solutions).parts
+        )
+    )
 
 
 def missing_for_notebooks(book: Path) -> str:
@@ -94,27 +122,49 @@ def missing_for_notebooks(book: Path) -> str:
 
 
 def _changes(solutions: Path, labs: Path, notebooks: bool = True) -> list[Change]:
-    derived: dict[Path, bytes] = {}
-    found: dict[Path, bytes] = {}
-    for lab in _labs(solutions):
-        public = [file for file in _files(lab) if file.name != _DESIGN_NOTES]
-        derived |= {labs / file.relative_to(solutions): _stub(file) for file in public}
-        found |= {file: file.read_bytes() for file in _files(labs / lab.name)}
-    if notebooks:
-        derived |= _notebooks(solutions.parent / "book", labs, derived)
-    else:
-        from_book = (
-            f for f in found if f.name in (HINTS_FILE, STEPS_FILE, f"{f.parent.name}.ipynb")
-        )
-        derived |= {file: found[file] for file in from_book}
-    if (table := labs / FINGERPRINTS_FILE).is_file():
-        found[table] = table.read_bytes()
-        derived[table] = _updated_fingerprints(table, derived)
-    return [
-        Change(file, found.get(file), derived.get(file))
-        for file in sorted(derived.keys() | found.keys())
-        if found.get(file) != derived.get(file)
-    ]
+    """Return the changes, with the fingerprints first so that an interruption leaves no stub unknown."""
+    derived = generated_files(solutions, labs, notebooks)
+    table = labs / FINGERPRINTS_FILE
+    derived = {table: _updated_fingerprints(table, derived), **dict(sorted(derived.items()))}
+    known: dict[str, list[str]] = json.loads(derived[table])
+    directories = tuple(f"{lab.name}/" for lab in _labs(solutions))
+    former = [labs / n for n in known if n.startswith(directories) and labs / n not in derived]
+    changes = []
+    for file in (*derived, *former):
+        found = file.read_bytes() if file.is_file() else None
+        if found != derived.get(file):
+            is_work = found is not None and _is_work(file.relative_to(labs), found, known)
+            changes.append(Change(file, found, derived.get(file), is_work))
+    return [change for change in changes if change.derived is not None or not change.has_work]
+
+
+def _is_work(path: Path, data: bytes, known: Mapping[str, list[str]]) -> bool:
+    name, lab = path.as_posix(), BUILT_IN.get(path.parts[0])
+    if path.suffix == ".py":  # `labs` need not be the running course's, so use its own fingerprints
+        return fingerprint(data.decode(errors="replace")) not in known[name]
+    return lab is not None and has_work(lab, name, data)
+
+
+def _save_old_versions(changes: list[Change], labs: Path) -> list[Change]:
+    """Copy the files that may have been edited, and return the changes with the places of the work.
+
+    Prose has no fingerprints, so an edited handout looks like one from an older source. It is copied
+    too, but without a message, which an author would get after every edit of that source.
+    """
+    project = labs.absolute().parent
+    saved, replaced = (_next_directory(project / name) for name in (SAVED_WORK_DIR, _REPLACED_DIR))
+    result = []
+    for change in changes:
+        path = change.path.relative_to(labs)
+        copy = (saved if change.has_work else replaced) / path
+        if change.found is not None and (change.has_work or path.suffix in (".md", ".ipynb")):
+            replace_file(copy, change.found, mode_of=change.path)
+        result.append(replace(change, copy=copy) if change.has_work else change)
+    return result
+
+
+def _next_directory(parent: Path) -> Path:
+    return next(path for n in itertools.count(1) if not (path := parent / str(n)).exists())
 
 
 def _updated_fingerprints(table: Path, derived: Mapping[Path, bytes]) -> bytes:
@@ -124,7 +174,7 @@ def _updated_fingerprints(table: Path, derived: Mapping[Path, bytes]) -> bytes:
         if file.suffix == ".py"
     }
     try:
-        return add_fingerprints(table.read_bytes(), texts)
+        return add_fingerprints(table.read_bytes() if table.is_file() else b"{}", texts)
     except ValueError as error:
         raise StubsError(f"{table} is not valid JSON: {error}.") from None
 
@@ -154,33 +204,12 @@ def _stub(file: Path) -> bytes:
         raise MarkerError(str(file), 1, "this file is not UTF-8.") from None
 
 
-def _labs(solutions: Path) -> list[Path]:
-    """Return the lab directories. If there are none, the path is wrong, so raise `StubsError`."""
-    labs = _subdirectories(solutions)
+def _labs(solutions: Path) -> list[Lab]:
+    """Return the labs that have a directory. If none has, the path is wrong, so raise `StubsError`."""
+    labs = [lab for lab in BUILT_IN.values() if (solutions / lab.name).is_dir()]
     if not labs:
         raise StubsError(f"{solutions} contains no labs.")
-    for lab in labs:
-        if lab.name in _NOT_GENERATED:
-            raise StubsError(f"{lab} cannot be a lab: labs/{lab.name} is not generated.")
     return labs
-
-
-def _subdirectories(root: Path) -> list[Path]:
-    """Return the subdirectories that contain files."""
-    return sorted(path for path in root.glob("*") if path.is_dir() and any(_files(path)))
-
-
-def _files(folder: Path) -> list[Path]:
-    """Return all files under a directory, except caches and hidden files."""
-    return sorted(
-        path
-        for path in folder.rglob("*")
-        if path.is_file() and all(map(_is_kept, [folder.name, *path.relative_to(folder).parts]))
-    )
-
-
-def _is_kept(name: str) -> bool:
-    return not name.startswith(".") and name != "__pycache__"
 
 
 def _fill_in_points(text: str, lab: str) -> str:
