@@ -1,29 +1,51 @@
-"""Two build steps that pyproject.toml cannot express. All other settings are in that file."""
+"""The build steps that pyproject.toml cannot express. All other settings are in that file."""
 
 import re
 import shutil
+import sys
 from pathlib import Path
 
 from setuptools import setup
 from setuptools.command.build_py import build_py
 from setuptools.command.egg_info import egg_info
 
+sys.path.insert(0, str(Path(__file__).parent))
+from autograder.course.lab_files import SAVED_WORK_DIR, files_with_work, is_public
+
+LABS = Path("labs")
 LINKED_FILES = ("LICENSE", "pyproject.toml")
 RELATIVE_LINK = re.compile(r"(!?)\[([^\]]*)\]\((?!\w+:|#)([^)]+)\)")
 
 
-class BuildWithMetadata(build_py):
-    """A build that does not rely on the symbolic links in `autograder/_metadata/`.
+class Build(build_py):
+    """A build that includes no solution, and does not rely on the links in `autograder/_metadata/`.
 
     By default, Git on Windows checks out a link as a text file that contains the link's target.
     """
 
     def run(self) -> None:
         """Build the packages, then replace each link's copy with the top-level file."""
+        if not self.editable_mode:
+            for file in files_with_work(LABS):
+                sys.exit(
+                    f"{file} has been edited, so the package might contain a solution. To work in "
+                    "this clone, use `pip install -e .`. Otherwise run `autograder stubs`, which "
+                    f"moves your work to {SAVED_WORK_DIR}/."
+                )
+            shutil.rmtree(Path(self.build_lib, LABS), ignore_errors=True)  # of an earlier build
         super().run()
         for copy in Path(self.build_lib, "autograder", "_metadata").glob("*"):
             if copy.name in LINKED_FILES:
                 shutil.copyfile(copy.name, copy)
+
+    def find_package_modules(self, package: str, package_dir: str) -> list[tuple[str, str, str]]:
+        """Return a package's modules, without those that somebody added to `labs/`."""
+        found = super().find_package_modules(package, package_dir)
+        return [module for module in found if is_public(Path(module[2]))]
+
+    def find_data_files(self, package: str, src_dir: str) -> list[str]:
+        """Return a package's other files, without those that somebody added to `labs/`."""
+        return [file for file in super().find_data_files(package, src_dir) if is_public(Path(file))]
 
 
 class MetadataForPyPI(egg_info):
@@ -56,4 +78,4 @@ def description(readme: str, repository: str, name: str, version: str) -> str:
 
 
 if __name__ == "__main__":
-    setup(cmdclass={"build_py": BuildWithMetadata, "egg_info": MetadataForPyPI})
+    setup(cmdclass={"build_py": Build, "egg_info": MetadataForPyPI})

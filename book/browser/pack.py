@@ -13,6 +13,7 @@ from zipfile import ZipFile, ZipInfo
 
 from autograder.catalog import own_files
 from autograder.course.distribution.export import sources
+from autograder.course.lab_files import is_public
 from autograder.version import STAMP_FILE, version_stamp
 
 HERE = Path(__file__).parent
@@ -118,6 +119,7 @@ def files(project: Path) -> Iterator[Path]:
     yield from sorted((project / "book/recordings").glob("*.jsonl"))
     for part in PARTS:
         for path in sources(project / part):
-            left_out = part == "autograder" and path.relative_to(project).parts[1] in LEFT_OUT
-            if not left_out and not any(map(path.match, UNUSED_FILES)):
+            relative = path.relative_to(project)
+            left_out = part == "autograder" and relative.parts[1] in LEFT_OUT
+            if is_public(relative) and not left_out and not any(map(path.match, UNUSED_FILES)):
                 yield path

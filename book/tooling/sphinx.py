@@ -22,9 +22,12 @@ from jupyter_cache.executors import utils as executors
 from latex2mathml.converter import convert
 from sphinx.application import Sphinx
 from sphinx.config import Config
+from sphinx.errors import ConfigError
 from sphinx.util import logging
 
 from autograder.catalog import REPOSITORY
+from autograder.course.distribution.export import require_unsolved
+from autograder.course.errors import CourseError
 from autograder.course.stubs.notebook import pages_in
 from autograder.garbage import collect_less_often
 from autograder.sanitize import script_json
@@ -78,6 +81,7 @@ def setup(app: Sphinx) -> dict[str, bool]:
     for extension in ("navigation", "course_map", "lab_directives"):
         app.setup_extension(f"book.tooling.{extension}")
     app.connect("config-inited", select_book_directory, priority=0)
+    app.connect("config-inited", reject_solved_labs)
     app.connect("config-inited", prepare_kernels)
     app.connect("env-get-outdated", find_stale_chapters)
     app.connect("source-read", select_output_cache)
@@ -95,6 +99,14 @@ def select_book_directory(app: Sphinx, config: Config) -> None:
     if (book / "_toc.yml").is_file():
         app.srcdir = app.confdir = type(app.srcdir)(book)  # a string in older Sphinx versions
         config.external_toc_path = (book / "_toc.yml").as_posix()
+
+
+def reject_solved_labs(app: Sphinx, config: Config) -> None:
+    """Stop if somebody has worked in `labs/`, whose files the pages show and offer for download."""
+    try:
+        require_unsolved(_project(app))
+    except CourseError as error:
+        raise ConfigError(str(error)) from None
 
 
 def _project(app: Sphinx) -> Path:

@@ -126,6 +126,13 @@ def test_edition_with_one_lab_has_its_pages_and_the_chapters_that_others_need(la
     assert pages & set().union(*of_labs.values()) <= of_labs[lab] | needed
 
 
+def test_a_solved_lab_stops_the_build(tmp_path: Path) -> None:
+    built = build_small_book(tmp_path, CHAPTER, {"labs/lock/lock.py": "class Lock: ..."})
+    assert built.failed
+    assert "lock.py has been edited" in built.output
+    assert not list(tmp_path.rglob("intro.html"))
+
+
 def test_own_sections_share_the_fate_of_their_lab() -> None:
     answers = {"file": "answers", "sections": [{"file": "more_answers"}]}
     chapters = [

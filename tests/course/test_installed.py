@@ -26,6 +26,12 @@ SOURCES = ("autograder", "labs", ENTRY_MODULE, "README.md", "setup.py", *METADAT
 NAME = "distributed-systems-course"
 MAX_PACKAGES, MAX_BYTES = 20, 100_000_000
 SOLUTIONS = REPOSITORY / "solutions"
+SPARE = (
+    "labs/answer.py",
+    "labs/lock/old/lock.py",
+    "labs_old/lock.py",
+    "build/lib/labs/lock/simple.py",
+)
 
 
 def pip(*arguments: str | Path) -> None:
@@ -57,6 +63,10 @@ def install_wheel(base: Path) -> None:
         else:
             shutil.copy(source, copy)
     (base / "source" / STAMP_FILE).write_bytes(version_stamp())
+    for spare in SPARE:
+        (base / "source" / spare).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(SOLUTIONS / "lock" / "lock.py", base / "source" / spare)
+    shutil.copy(base / "source/labs/lock/lock.ipynb", base / "source/labs/lock/solved.ipynb")
     pip("wheel", base / "source", "--wheel-dir", base / "wheels")
     (wheel,) = (base / "wheels").iterdir()
     pip("install", wheel, "--no-compile", "--target", base / "site")
@@ -99,6 +109,14 @@ def test_wheel_contains_the_exported_files_and_no_solutions(site: Path) -> None:
     assert leaks(found) == []
     assert {"autograder/py.typed", "labs/py.typed"} <= found.keys()
     assert (site / f"distributed_systems_course-{current_version()}.dist-info").is_dir()
+
+
+def test_a_solved_lab_stops_the_build(site: Path, tmp_path: Path) -> None:
+    ignored = shutil.ignore_patterns("build")
+    source = shutil.copytree(site.parent / "source", tmp_path / "source", True, ignored)
+    shutil.copy(SOLUTIONS / "lock" / "lock.py", source / "labs" / "lock")
+    with pytest.raises(AssertionError, match=r"lock\.py has been edited"):
+        pip("wheel", source, "--wheel-dir", tmp_path / "wheels")
 
 
 def test_description_has_no_relative_links(site: Path) -> None:

@@ -1,7 +1,7 @@
 """Selection and copying of the files that are distributed to students and to Gradescope.
 
 Solutions, mutants, the project's own tests and its history are never exported, nor is any file of
-an unknown type.
+an unknown type, or a file that somebody added to `labs/` or to a handout.
 """
 
 from __future__ import annotations
@@ -14,12 +14,14 @@ from pathlib import Path
 from autograder.catalog import BUILT_IN, GIVEN, REPOSITORY, Lab
 from autograder.course.distribution.address import install_source, public_url, with_address
 from autograder.course.distribution.dev_container import CONTAINER_FILE, container_settings
-from autograder.course.distribution.manifest import MANIFEST_FILE, Manifest
+from autograder.course.distribution.manifest import MANIFEST_FILE, Manifest, read_manifest
+from autograder.course.distribution.new_directory import is_unused, write_new_directory
 from autograder.course.distribution.ruff_settings import RUFF_FILE, ruff_settings
 from autograder.course.distribution.student_points import is_student_file, student_files
 from autograder.course.distribution.suite_files import without_other_suites
 from autograder.course.distribution.type_checkers import TYPE_CHECKER_SETTINGS
 from autograder.course.errors import CourseError
+from autograder.course.lab_files import SAVED_WORK_DIR, files_with_work, is_public
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.stubs import StubsError, check
 from autograder.course.stubs.generate import missing_for_notebooks
@@ -56,7 +58,25 @@ def exported_files() -> list[Path]:
     _check_stubs()
     paths = [path for directory in _EXPORTED_DIRS for path in sources(REPOSITORY / directory)]
     code = [path.relative_to(REPOSITORY) for path in paths if path.parent != METADATA_DIR]
-    return sorted({*code, Path(ENTRY_MODULE), *map(Path, METADATA_FILES)} - {MANIFEST_FILE})
+    if manifest := read_manifest(REPOSITORY):  # the running code is a handout
+        code = list(filter(manifest.digests, code))
+    else:
+        code = list(filter(is_public, code))
+    return sorted({*code, Path(ENTRY_MODULE), *map(Path, METADATA_FILES)})
+
+
+def require_unsolved(project: Path = REPOSITORY, advice: str = "") -> None:
+    """Raise `CourseError` if somebody has worked in the labs that are about to be copied.
+
+    `advice` ends the message, except in a clone.
+    """
+    for file in files_with_work(project / "labs"):
+        remedy = (
+            f"Run `autograder stubs`, which moves your work to {SAVED_WORK_DIR}/."
+            if (project / "solutions").is_dir()
+            else f"Run this command from an unedited copy of the course or of the handout.{advice}"
+        )
+        raise CourseError(f"{file} has been edited, so it may contain a solution. {remedy}")
 
 
 def source_path(path: Path) -> Path:
@@ -92,7 +112,7 @@ def sources(folder: Path) -> Iterator[Path]:
 
 
 def _check_stubs() -> None:
-    """Raise `CourseError` if `labs/` differs from the generated stubs, as it might hold a solution."""
+    """Raise `CourseError` if a clone's `labs/` differs from the generated stubs."""
     solutions = REPOSITORY / "solutions"
     if not solutions.is_dir():  # this is itself an exported copy
         return
@@ -114,6 +134,7 @@ def write_handout(folder: Path, labs: Sequence[Lab], settings: CourseSettings | 
     Raises:
         CourseError: If the directory is not empty or the stubs in `labs/` were modified.
     """
+    require_unsolved()
     return _copy_files(folder, _handout_files(labs), _HANDOUT_README, labs, settings)
 
 
@@ -124,6 +145,7 @@ def write_workspace(
     mode: Mode | None = None,
 ) -> int:
     """Write the same files as `write_handout` except the autograder, which the student has installed."""
+    require_unsolved()
     return _copy_files(folder, _workspace_files(labs), _START_README, labs, settings, mode)
 
 
@@ -184,19 +206,15 @@ def _copy_files(
     mode: Mode | None = None,
 ) -> int:
     """Write files and their manifest into a new or empty directory, and return the file count."""
-    if directory.exists() and (not directory.is_dir() or any(directory.iterdir())):
-        raise CourseError(
-            f"{directory} is not empty. Choose a new directory, or use `autograder update` to "
-            "refresh the labs in this one."
-        )
     contents = with_course_points(_contents(files, readme, labs), labs, settings)
     manifest = Manifest().for_course(settings, mode)
     contents = manifest.guidance.apply(contents)
     contents[MANIFEST_FILE] = manifest.after_delivery(contents).encode()
-    for path, data in contents.items():
-        target = directory / path
-        target.parent.mkdir(parents=True, exist_ok=True)
-        target.write_bytes(data)
+    if not is_unused(directory, contents):
+        can_update = (directory / MANIFEST_FILE).is_file()
+        advice = ", or use `autograder update` to refresh the labs in this one" * can_update
+        raise CourseError(f"{directory} is not empty. Choose a new directory{advice}.")
+    write_new_directory(directory, contents)
     return len(contents)
 
 

@@ -12,7 +12,7 @@ import msgspec
 
 from autograder.catalog import Lab
 from autograder.cluster.runner.secret import course_secret
-from autograder.course.distribution.export import exported_bytes, exported_files
+from autograder.course.distribution.export import exported_bytes, exported_files, require_unsolved
 from autograder.course.gradescope.policy import gather_facts
 from autograder.course.gradescope.results import PLAN, SECRET, Plan
 from autograder.course.settings.course_toml import CourseSettings
@@ -82,6 +82,7 @@ def write_zip(lab: Lab, settings: CourseSettings, file: Path) -> None:
     Raises:
         CourseError: If the secret is unreadable or the stubs in `labs/` were modified.
     """
+    require_unsolved()  # a missing file is graded as its stub
     config = settings.grading_config(lab)
     config.check_secret()
     secret = course_secret(config.environment())

@@ -204,9 +204,7 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
         for name in workspace.names
     }
     earlier = takewhile(lambda name: name != lab.name, LABS)
-    given = (
-        path.relative_to(labs).as_posix() for name in LABS for path in (labs / name).rglob("*.py")
-    )
+    given = (f"{each.name}/{name}" for each in LABS.values() for name in each.provided)
     return {
         "name": workspace.name,
         "title": workspace.title,
@@ -216,7 +214,7 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
         "terminal": workspace.terminal,
         "files": workspace.files,
         "layers": [file for name in earlier if name in LAYERS for file in LABS[name].files],
-        "given": sorted({*given} - {*own_files()}),
+        "given": sorted(name for name in given if name.endswith(".py")),
         "provided": {file: (labs / file).read_text("utf-8") for file in _provided(workspace, labs)},
         "steps": msgspec.to_builtins(workspace.steps),
         "ending": msgspec.to_builtins(workspace.ending),
@@ -253,7 +251,8 @@ def _recordings(lab: str) -> dict[str, str]:
 
 def _provided(workspace: Workspace, labs: Path) -> list[str]:
     """Return the files that students only read: those of the lab, and those that its stubs import."""
-    beside = [] if workspace.name == FIRST else sorted((labs / workspace.lab).glob("*.py"))
+    provided = () if workspace.name == FIRST else LABS[workspace.lab].provided
+    beside = [labs / workspace.lab / name for name in provided if re.fullmatch(r"\w+\.py", name)]
     imported = [
         labs / package / f"{module}.py"
         for file in workspace.files
