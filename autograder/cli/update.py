@@ -11,6 +11,7 @@ from autograder.catalog import BUILT_IN
 from autograder.checkers.labels import counted
 from autograder.cli.handout import NO_APPROACHES, course_option, mode_option, settings_for_students
 from autograder.cli.runtime import InputError, RunError
+from autograder.course.distribution.publishing import require_clean_handout
 from autograder.course.distribution.switch import files_beside, switched
 from autograder.course.distribution.update import Action, Change, Update, plan_update
 from autograder.course.errors import CourseError
@@ -39,7 +40,13 @@ _LIBRARY_DIRS = ("autograder", "labs/node")  # too many files to list by default
     "names",
     multiple=True,
     type=click.Choice(sorted(BUILT_IN)),
-    help="Add only this lab, instead of all that are missing. Can be repeated.",
+    help="Add this lab, and no other. Can be repeated.",
+)
+@click.option(
+    "--mine",
+    "is_mine",
+    is_flag=True,
+    help="FOLDER is your own copy, which you will not publish, so it may have or receive solved labs.",
 )
 @click.option("--dry-run", is_flag=True, help="List the changes without making them.")
 @click.option("-v", "--verbose", is_flag=True, help="List library and autograder files one by one.")
@@ -52,6 +59,7 @@ def update_command(
     verbose: bool,
     course: Path | None = None,
     mode: Mode | None = None,
+    is_mine: bool = False,
 ) -> None:
     """Refresh your labs from the installed version, and keep your work.
 
@@ -61,20 +69,24 @@ def update_command(
     the new version is saved next to it as NAME.new. A notebook's new version is LAB.new.ipynb, and has
     your code and the cells that you added.
 
+    Students update a handout from their instructor's newer one. An update from a clone or the package
+    prepares a handout for publishing: it adds only the labs that `--lab` names, and stops if the handout
+    has a solved lab or a spare file.
+
     `--mode` also moves the approaches in the notebooks that you have worked in, and keeps your work. It
     adds no lab unless `--lab` names one. With `--mode`, FOLDER may be a lab's notebook in any directory,
     which switches only that lab and updates nothing.
 
     This command downloads nothing, so upgrade the package first, as the directory's README explains.
     """
-    requested = [
-        lab for lab in BUILT_IN.values() if (lab.name in names if names or mode else lab.has_suite)
-    ]
+    requested = [BUILT_IN[name] for name in names] if names or mode else None
     try:
         if mode and folder.suffix == ".ipynb":
             lines = _switch_notebook(folder, mode, dry_run)
         else:
-            update = plan_update(folder, requested, settings_for_students(course), mode)
+            update = plan_update(folder, requested, settings_for_students(course), mode, is_mine)
+            if update.is_published:
+                require_clean_handout(update)
             if not dry_run:
                 update.apply()
             lines = [*_change_lines(update, verbose), *_summary_lines(update, dry_run, mode)]

@@ -26,6 +26,7 @@ from autograder.course.distribution.manifest import (
 from autograder.grading import fingerprints
 from autograder.grading.notebook.cell_record import back_up
 from autograder.grading.notebook.conflict import save_cell
+from autograder.text_files import replace_file
 from autograder.version import SERIES
 from tests.course.classes import environment
 from tests.course.test_old_handouts import HANDOUTS, notebook
@@ -174,11 +175,9 @@ def test_directory_without_a_manifest_is_compared_with_the_releases(
     names = (HANDOUT, NOTEBOOK, "labs/node/old/gone.py", "labs/node/edited.py", "LICENSE")
     released = Manifest("0.1.0", {name: [digest(old)] for name in names})
     monkeypatch.setattr(update_module, "released_manifest", lambda: released)
-    monkeypatch.setattr(
-        fingerprints,
-        "_known_fingerprints",
-        lambda: {"kv/server.py": [fingerprints.fingerprint(old.decode())]},
-    )
+    known = dict(fingerprints._known_fingerprints())
+    known["kv/server.py"] = [*known["kv/server.py"], fingerprints.fingerprint(old.decode())]
+    monkeypatch.setattr(fingerprints, "_known_fingerprints", lambda: known)
     (work / MANIFEST_FILE).unlink()
     (work / "labs/node/old/__pycache__").mkdir(parents=True)
     for name in (*names, STUB):
@@ -208,6 +207,24 @@ def test_failed_update_can_be_repeated(work: Path, monkeypatch: pytest.MonkeyPat
     assert (work / "labs/lock").read_bytes() == WORK
     (work / "labs/lock").unlink()
     assert "kept" not in update(work, "--lab", "lock")
+
+
+def test_files_of_an_interrupted_update_are_not_edits(work, monkeypatch) -> None:
+    def interrupt(file: Path, data: bytes) -> None:
+        if file == work / NOTEBOOK:
+            file.with_name(f".{file.name}.77").write_bytes(data[:100])  # as after SIGKILL
+            raise OSError(28, "No space left on device")
+        replace_file(file, data)
+
+    names = contents(work).keys()
+    publish(monkeypatch, *KINDS)
+    with monkeypatch.context() as patch:
+        patch.setattr(update_module, "replace_file", interrupt)
+        update(work, code=1)
+    assert (work / HANDOUT).read_bytes().endswith(FIX)
+    publish(monkeypatch, *KINDS)
+    assert "kept" not in update(work)
+    assert contents(work).keys() == names
 
 
 @pytest.mark.parametrize(
@@ -244,15 +261,39 @@ def test_new_handout_updates_an_old_one(tmp_path: Path, monkeypatch: pytest.Monk
     publish(monkeypatch, HANDOUT, "autograder/catalog.py")
     export.write_handout(new, [LABS["kv"], LABS["lock"]])
     expected = contents(new)
-    append(new / "labs/lock/lock.ipynb", WORK)  # the student began to work in the new handout
+    append(old / STUB, WORK)
     assert "it has no newer files" in run_in(old, "autograder", "update").stderr
     assert "does not include lock" in run_in(old, "autograder", "update", str(new)).stderr
-    done = run_in(new, "autograder", "update", str(old))
-    assert "New labs: lock." in done.stdout, done.stderr
+    append(new / "labs/lock/lock.ipynb", WORK)  # the student began to work in the new handout
+    assert "lock.ipynb has been edited" in run_in(new, "autograder", "update", str(old)).stderr
+    assert not (old / "labs/lock").exists()
+    assert "New labs: lock." in run_in(new, "autograder", "update", str(old), "--mine").stdout
     assert (old / "autograder/catalog.py").read_bytes() == expected["autograder/catalog.py"]
     assert json.loads((old / MANIFEST_FILE).read_bytes())["files"]["labs/lock/lock.ipynb"] == [
         digest(expected["labs/lock/lock.ipynb"])
     ]
+
+
+@pytest.mark.slow
+def test_a_student_gets_the_labs_of_the_new_handout(tmp_path: Path) -> None:
+    old, new = tmp_path / "old", tmp_path / "new"
+    export.write_handout(old, [LABS["kv"]])
+    export.write_handout(new, [LABS["kv"], LABS["lock"]])
+    append(old / STUB, WORK)
+    (new / "labs/lock/answer.py").write_bytes(WORK)
+    assert "New labs: lock." in run_in(new, "autograder", "update", str(old)).stdout
+    assert [name for name, data in contents(old).items() if data.endswith(WORK)] == [STUB]
+
+
+@pytest.mark.parametrize("has_manifest", [True, False])
+def test_an_instructor_adds_only_the_named_labs(tmp_path: Path, has_manifest: bool) -> None:
+    export.write_handout(tmp_path, [LABS["lock"]])
+    before = contents(tmp_path).keys()
+    if not has_manifest:
+        (tmp_path / MANIFEST_FILE).unlink()
+    update(tmp_path, "--verbose")
+    assert contents(tmp_path).keys() == before
+    assert "New labs: lease.\n" in update(tmp_path, "--lab", "lease")
 
 
 @pytest.mark.slow

@@ -66,6 +66,15 @@ class Manifest(msgspec.Struct, frozen=True):
     def digests(self, path: Path) -> list[str]:
         return self.files.get(path.as_posix(), [])
 
+    def before_delivery(self, files: Mapping[Path, bytes]) -> Manifest:
+        """Return the manifest that accepts `files` as unedited, but does not count them as delivered."""
+        recorded = {
+            path.as_posix(): [digest(data), *self.digests(path)]
+            for path, data in with_mode(files, "guided").items()
+            if digest(data) not in self.digests(path)
+        }
+        return msgspec.structs.replace(self, files=self.files | recorded)
+
     def after_delivery(self, files: Mapping[Path, bytes]) -> Manifest:
         """Return the manifest that also records `files`, which come from the running version."""
         # If the running code is a handout, a student may have worked in it. Its own manifest has the

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import enum
+import glob
 import itertools
 import os
+import re
 import shutil
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
@@ -14,6 +16,7 @@ from autograder.catalog import BUILT_IN, LABS, REPOSITORY, Lab, own_files
 from autograder.course.distribution.carry_over import carry_over
 from autograder.course.distribution.export import (
     handout_contents,
+    require_unsolved,
     with_course_points,
     workspace_contents,
 )
@@ -72,6 +75,7 @@ class Update:
 
     Attributes:
         switches: The files to rewrite in the manifest's mode, by absolute path, with their new contents.
+        is_published: Whether this is an instructor's update of a handout, which students receive next.
     """
 
     directory: Path
@@ -81,32 +85,43 @@ class Update:
     changes: list[Change]
     manifest_file: Path = MANIFEST_FILE
     switches: Mapping[Path, bytes] = field(default_factory=dict)
+    is_published: bool = False
 
     def apply(self) -> None:
         """Write the changes. If this is interrupted, a new update completes the work."""
         manifest = self.manifest.after_delivery(self.contents)
         for path, data in self.switches.items():
-            replace_file(path, data)
+            _write(path, data)
+        if written := [c.path for c in self.changes if c.action in (Action.ADD, Action.REPLACE)]:
+            # Otherwise, a later version would take the files of an interrupted update for edits.
+            begun = self.manifest.before_delivery({path: self.contents[path] for path in written})
+            _write(self.directory / self.manifest_file, begun.encode())
         for change in self.changes:
             if change.action is Action.REMOVE:
                 _remove(self.directory, change.path)
             elif change.action is not Action.KEEP or change.copy:
                 data = change.carried or self.contents[change.path]
-                replace_file(self.directory / (change.copy or change.path), data)
-        replace_file(self.directory / self.manifest_file, manifest.encode())
+                _write(self.directory / (change.copy or change.path), data)
+        _write(self.directory / self.manifest_file, manifest.encode())
 
 
 def plan_update(
     start: Path,
-    wanted: Collection[Lab],
+    wanted: Collection[Lab] | None,
     settings: CourseSettings | None = None,
     mode: Mode | None = None,
+    is_mine: bool = False,
 ) -> Update:
     """Plan the update of the student's directory that contains `start`.
 
     The update covers the labs that the directory already has, and adds those in `wanted`. The course's
     points and visible tests come from `settings` or from the running handout, and otherwise stay.
     `mode` is the student's new choice. A handout's own autograder can change only that.
+
+    An instructor's handout looks like a student's copy of it. But students update theirs from a newer
+    handout, whose labs the instructor has chosen, and instructors from a clone or package, which has all
+    labs. So only in that last case does a `wanted` of None add no labs instead of the missing ones.
+    With `is_mine`, the user has stated that the directory will not be published.
 
     Raises:
         CourseError: If there is no such directory, or the running version cannot update it.
@@ -116,14 +131,20 @@ def plan_update(
     if directory == REPOSITORY:
         return _plan_switch(directory, before, mode)
     manifest = before.for_course(settings, mode)
-    present = [lab for lab in BUILT_IN.values() if _has_lab(directory, lab)]
+    is_handout = (directory / "autograder" / "__init__.py").is_file()
+    is_instructors = is_handout and read_manifest(REPOSITORY) is None
+    is_published = is_instructors and not is_mine and mode is None
+    present = [lab for lab in BUILT_IN.values() if _has_lab(directory, lab, is_published)]
+    if wanted is None:
+        wanted = [lab for lab in BUILT_IN.values() if lab.has_suite and not is_instructors]
     labs = [lab for lab in BUILT_IN.values() if lab in present or lab in wanted]
     if missing := [lab.name for lab in labs if not lab.has_suite]:
         raise CourseError(
             f"This copy of the course ({REPOSITORY}) does not include {', '.join(missing)}. "
             "Run the update from a copy that does."
         )
-    is_handout = (directory / "autograder" / "__init__.py").is_file()
+    if not is_mine:
+        require_unsolved(advice=" To update your own directory with those edits, add --mine.")
     contents = handout_contents(labs) if is_handout else workspace_contents(labs)
     guidance = manifest.guidance
     contents = guidance.apply(with_course_points(contents, labs, settings))
@@ -142,7 +163,15 @@ def plan_update(
     files = (file for file in files_of_labs(directory / "labs") if file not in replaced)
     switches = switched(files, guidance.mode) if is_switch else {}
     new_labs = [lab for lab in labs if lab not in present]
-    return Update(directory, manifest, contents, new_labs, changes, switches=switches)
+    return Update(
+        directory,
+        manifest,
+        contents,
+        new_labs,
+        changes,
+        switches=switches,
+        is_published=is_published,
+    )
 
 
 def _plan_switch(handout: Path, manifest: Manifest, mode: Mode | None) -> Update:
@@ -163,6 +192,8 @@ def plan_lab_update(directory: Path, lab: Lab, settings: CourseSettings | None =
     """
     if not lab.has_suite:
         raise CourseError(f"This copy of the course ({REPOSITORY}) does not include {lab.name}.")
+    if not lab.directory:
+        require_unsolved()
     prefix, manifest = Path("labs", lab.name), read_manifest(directory, LAB_MANIFEST) or Manifest()
     contents = {Path(name): data for name, data in released_files(lab).items()} or {
         path.relative_to(prefix): data
@@ -198,9 +229,13 @@ def _find_directory(start: Path, advice: str = "") -> Path:
     )
 
 
-def _has_lab(directory: Path, lab: Lab) -> bool:
-    """Return whether a directory has a lab itself, rather than only its provided files."""
-    names = (*lab.files, f"{lab.name}/README.md", f"{lab.name}/{lab.name}.ipynb")
+def _has_lab(directory: Path, lab: Lab, is_published: bool) -> bool:
+    """Return whether a directory has a lab itself, rather than only its provided files.
+
+    An instructor may copy in a solution of a lab that students do not have yet, to try another on it.
+    """
+    own = () if is_published else lab.files
+    names = (*own, f"{lab.name}/README.md", f"{lab.name}/{lab.name}.ipynb")
     return any((directory / "labs" / name).exists() for name in names)
 
 
@@ -270,6 +305,21 @@ def _is_unedited(file: Path, path: Path, manifest: Manifest) -> bool:
     if is_handout_version(data.decode(errors="replace").replace("\r\n", "\n"), name):
         return True
     return name not in own_files() and _digest(path, data) in manifest.digests(path)
+
+
+def is_unfinished(file: Path, targets: Collection[Path]) -> bool:
+    """Return whether a file is the part of one of `targets` that a killed `replace_file` had written."""
+    match = re.fullmatch(r"\.(.+)\.[0-9]+", file.name)
+    return match is not None and file.parent / match[1] in targets
+
+
+def _write(file: Path, data: bytes) -> None:
+    """Replace a file atomically, and remove what a killed update or a solution's import left of it."""
+    replace_file(file, data)
+    unfinished = (path for path in file.parent.iterdir() if is_unfinished(path, [file]))
+    bytecode = file.parent.glob(f"__pycache__/{glob.escape(file.stem)}.*.pyc")
+    for leftover in [*unfinished, *bytecode]:
+        leftover.unlink(missing_ok=True)
 
 
 def _remove(directory: Path, path: Path) -> None:
