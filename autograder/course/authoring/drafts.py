@@ -7,6 +7,7 @@ import re
 import shutil
 import tempfile
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
@@ -16,6 +17,7 @@ from autograder.catalog import Lab, LabError
 from autograder.course.authoring.notebook import build_notebook
 from autograder.course.authoring.source import HANDOUT, Source, check_name, read_source
 from autograder.course.authoring.targets import Target
+from autograder.course.distribution.update import LAB_MANIFEST
 from autograder.course.settings.lab_origin import LabOrigin, describe_source, find_source
 from autograder.course.settings.suites import check_own_lab
 from autograder.grading.fingerprints import fingerprint
@@ -51,6 +53,10 @@ def build_draft(directory: Path, course: Target, scratch: Path) -> Draft:
     source, origin = read_source(directory), describe_source(directory, course.root)
     _check_places(directory, added, course.place_of(name))
     written = read_lab(directory)
+    files = tuple(file for file in written.files if Path(file).name in source.written)
+    if not files:
+        raise LabError(f"No test uses a file with a solution.{source.advice_on_unused()}")
+    written = replace(written, files=files)
     check_imports(written)
     check_own_lab(written)
     earlier = read_record(added).fingerprints if added.exists() else {}
@@ -82,7 +88,8 @@ def _check_places(source: Path, added: Path, copy: Path) -> None:
                 f"{display_path(place)} is the place for a generated copy without the solution. "
                 f"Move your lab out of {display_path(place.parent)}."
             )
-        if any(place.glob("[!.]*")) and not (place / LAB_FILE).is_file():
+        is_ours = (place / LAB_FILE).is_file() or (place / LAB_MANIFEST).is_file()
+        if any(place.glob("[!.]*")) and not is_ours:
             raise LabError(f"The name {added.name} is taken by {display_path(place)}.")
     if (earlier := find_source(added)) and earlier[0] != source.resolve():
         raise LabError(

@@ -12,15 +12,18 @@ from pathlib import Path
 from typing import NamedTuple
 
 from autograder.catalog import BUILT_IN, LabError
+from autograder.course.distribution.added_files import unnamed_files
+from autograder.course.distribution.new_directory import is_unused, write_new_directory
 from autograder.course.stubs import stub_source
 from autograder.grading.handout_rules import HINTS_FILE
 from autograder.own_labs import HIDDEN_DIR, LAB_FILE
-from autograder.text_files import NotText, decode_text, replace_file
+from autograder.text_files import NotText, decode_text
 
 HANDOUT = "README.md"
 _EXAMPLE = Path(__file__).with_name("example") / "election"
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,39}")
 _RESERVED = {"autograder", "labs", "node", "solutions", "support", "tests", HIDDEN_DIR}
+_ALWAYS_USED = re.compile(rf"{HANDOUT}|{HINTS_FILE}|requirements\.py|test_\w*\.py|{HIDDEN_DIR}/.*")
 _PICTURES = (".gif", ".jpeg", ".jpg", ".png", ".svg")
 _PRIVATE_REGION = re.compile(r"BEGIN (SOLUTION|HIDDEN TESTS)")
 
@@ -32,15 +35,23 @@ class Source(NamedTuple):
     stubbed: dict[str, bytes]
     unused: list[str]
 
+    def advice_on_unused(self) -> str:
+        """Return a line to append to an error that an unused Python file may have caused, or ""."""
+        names = ", ".join(name for name in self.unused if name.endswith(".py"))
+        advice = f"\nNot used: {names}. If students need such a file, name it in {HANDOUT}."
+        return advice if names else ""
+
 
 def create_source(directory: Path) -> list[Path]:
     """Write the example under the directory's name, and return its files. Raises `LabError`."""
     check_name(name := Path(os.path.abspath(directory)).name)
-    if directory.exists() and any(directory.iterdir()):
+    files = {
+        Path(file): re.sub(rb'\belection(?=[./]\w|["`])', name.encode(), data)
+        for file, data in read_source(_EXAMPLE).written.items()
+    }
+    if not is_unused(directory, files):
         raise LabError(f"{directory} is not empty. Choose another name.")
-    files = read_source(_EXAMPLE).written
-    for file, data in files.items():
-        replace_file(directory / file, re.sub(rb'\belection(?=[./]\w|["`])', name.encode(), data))
+    write_new_directory(directory, files)
     return [directory / file for file in files]
 
 
@@ -61,7 +72,11 @@ def check_name(name: str) -> None:
 
 
 def read_source(directory: Path) -> Source:
-    """Read a source and cut out its solution. Raise `LabError` or `StubsError` if it is invalid."""
+    """Read a source and cut out its solution. Raise `LabError` or `StubsError` if it is invalid.
+
+    A Python file or picture is used only if the handout, the hints or the tests name it, directly or
+    through another file. Any other may be a spare solution.
+    """
     if (directory / LAB_FILE).exists():
         raise LabError(f"{directory} is a generated copy. Name the directory with your solution.")
     if not (directory / HANDOUT).is_file():
@@ -81,6 +96,10 @@ def read_source(directory: Path) -> Source:
             raise LabError(f"{path} would never run. Move it to {directory} or its {HIDDEN_DIR}/.")
         else:
             source.unused.append(name)
+    roots = [name for name in source.stubbed if _ALWAYS_USED.fullmatch(name)]
+    for name in unnamed_files(Path(os.path.abspath(directory)).name, source.stubbed, roots):
+        del source.written[name], source.stubbed[name]
+        source.unused.append(name)
     return source
 
 

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from autograder.catalog import Lab
+from autograder.course.distribution.publishing import require_clean_release
 from autograder.course.distribution.update import Update, plan_lab_update
 from autograder.course.settings.course_toml import CourseSettings, find_settings
 from autograder.shell import display_path
@@ -26,8 +27,11 @@ class Target:
         return self.root / "release" / name
 
     def plan(self, labs: Sequence[Lab]) -> list[Update]:
-        """Plan the changes to those directories."""
-        return [plan_lab_update(self.place_of(lab.name), lab, self.settings()) for lab in labs]
+        """Plan the changes to those directories. Raise `CourseError` if one may have a solution."""
+        updates = [plan_lab_update(self.place_of(lab.name), lab, self.settings()) for lab in labs]
+        for update, lab in zip(updates, labs, strict=True):
+            require_clean_release(update, lab)
+        return updates
 
     def enable(self) -> list[Path]:
         """Prepare the course's tools for the labs, and return the files that were written."""

@@ -23,7 +23,7 @@ def check_draft(draft: Draft, settings: CourseSettings) -> Iterator[str]:
     """Yield the lines of a summary, or raise `LabError` unless the solution earns every point."""
     lab, source = settings.assignment(draft.lab.name), draft.source
     solution = _grade(lab, source.written, settings)
-    _require_full_points(solution, draft.directory)
+    _require_full_points(solution, draft)
     stub = _grade(lab, source.stubbed, settings)
     yield (
         f"{lab.name}: the solution earns all {solution.points} points, and the stub earns "
@@ -52,13 +52,15 @@ def _grade(lab: Lab, files: Mapping[str, bytes], settings: CourseSettings) -> La
     return apply_weights(settings, result.grade).labs[0]
 
 
-def _require_full_points(solution: LabVerdict, directory: Path) -> None:
+def _require_full_points(solution: LabVerdict, draft: Draft) -> None:
+    directory = draft.directory
     for test in (test for test in solution.tests if test.verdict is not Verdict.PASS):
         observed = observed_text(test.evidence, test.failure) if test.failure else test.evidence
         command = f"pytest {quote_path(directory)}::{test.name} --seed {test.seed}"
         raise LabError(
             f"The solution earns {solution.points} of {solution.max_points} points, but must pass "
             f"every test.\n{format_fields(('observed', observed), ('repeat', command))}"
+            + draft.source.advice_on_unused()
         )
     if not solution.max_points:
         raise LabError(f"{directory} has no tests with points. Put @points(10) above a test.")

@@ -1,5 +1,6 @@
 """`autograder new-lab`, and `add-lab` with a directory."""
 
+import re
 import shutil
 from unittest.mock import patch
 
@@ -95,6 +96,46 @@ def test_a_test_that_becomes_hidden_leaves_the_release(course):
     for file in (course / "release/vote").iterdir():
         assert "former_leader" not in file.read_text()
         assert NEVER_FORGETS[0] not in file.read_text()
+
+
+def test_only_the_files_that_the_lab_names_are_released(course):
+    source, marked = course / "vote", (course / "vote/elector.py").read_text()
+    plain = re.sub(r".*SOLUTION.*\n", "", marked)
+    spare = {"elector_old.py": plain, "marked.py": marked, "solution.py": plain, "answer.png": ""}
+    write_root(source, spare | {"clock.py": "import vote.units", "units.py": "", "ring.png": ""})
+    edit(
+        source / "README.md",
+        "## Testing",
+        "![](ring.png) A solution may use `clock.py`.\n## Testing",
+    )
+    edit(source / "messages.py", "from ", "# Unlike elector_old.py.\nfrom ")
+    assert "not used: answer.png, elector_old.py, marked.py, solution.py" in run(course, ADD)
+    for place in ("release", "added-labs"):
+        names = {path.name for path in (course / place / "vote").iterdir()}
+        assert names >= {"clock.py", "units.py", "ring.png"}
+        assert names.isdisjoint(spare)
+
+
+def test_a_helper_of_only_the_solution_must_be_named(course):
+    write_root(course / "vote", {"trick.py": ""})
+    edit(course / "vote/elector.py", "        now = ", "        import vote.trick\n        now = ")
+    assert_refused(course, ADD, "Not used: trick.py. If students need such a file, name it")
+
+
+@pytest.mark.parametrize("name", ["elector.py", "mine.py"])
+def test_a_release_with_a_solution_is_not_offered_for_handing_out(course, name):
+    shutil.copy(course / "vote/elector.py", course / "release/vote" / name)
+    assert_refused(course, ADD, f"would receive them:\n  {name}\n")
+    (course / "release/vote" / name).unlink()
+    run(course, ADD)
+
+
+def test_an_interrupted_addition_can_be_repeated(course):
+    before = contents(course / "release")
+    for name in ("lab.json", "vote.ipynb"):
+        (course / "release/vote" / name).unlink()
+    run(course, ADD)
+    assert contents(course / "release") == before
 
 
 def test_files_from_windows_give_the_same_release(course):
