@@ -20,6 +20,7 @@ from nbconvert.preprocessors import ClearMetadataPreprocessor, ExecutePreprocess
 from nbgrader.api import Gradebook, MissingEntry
 from nbgrader.converters import Autograde
 from nbgrader.preprocessors import AssignLatePenalties, OverwriteKernelspec
+from nbgrader.utils import find_all_files
 
 from autograder.checkers.labels import counted
 from autograder.cluster.runner.cpu_affinity import default_jobs
@@ -72,11 +73,13 @@ from autograder.course.nbgrader.preprocessors import (
     SaveManualGrades,
     disable_kernel,
 )
+from autograder.course.nbgrader.source_files import files_for_students
 from autograder.course.nbgrader.staging import create_staging_directory, stage_student_work
 from autograder.course.runner.cached_jobs import hash_inputs, run_all
 from autograder.course.runner.result_store import ResultStore
 from autograder.course.settings.default_secret import DEFAULT_SECRET, with_secret
 from autograder.course.settings.grading_config import GradingConfig
+from autograder.course.stubs.guidance import Guidance
 
 _STAGING_PREFIX = ".autograding-"  # of a temporary directory in the course directory
 _LATE_MESSAGES = "seconds late", "Late submission penalty"  # nbgrader's, which ignore course.toml
@@ -116,7 +119,11 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
         self.reject_kernels()
         self.require_source()
         kept = [file.partition("/")[2] for file in self.lab.files]
-        self.exclude_overwriting = {self.lab.name: kept}
+        source = step_directory(self.coursedir, "source", ".", self.lab.name)
+        # nbgrader copies the source's other files to the graded work, and from there to the feedback.
+        files = {Path(file).relative_to(source).as_posix() for file in find_all_files(str(source))}
+        withheld = files - files_for_students(source, self.lab)
+        self.exclude_overwriting = {self.lab.name: [*kept, *withheld]}
         has_policy = self.check_policy()
         record_grades(self, self.coursedir, self.lab.assignment)
         config, self._student_pattern = self.resolve_config(), self.coursedir.student_id
@@ -143,6 +150,10 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
                 self.log_totals(apply_policy(self, self.coursedir, self.lab.assignment))
                 self.log_review_list()
             save_points(self.grading.store, self.grading.points)
+
+    def course_guidance(self) -> Guidance | None:
+        """Keep all help in the graded notebook, so that the feedback can follow any later setting."""
+        return None
 
     def check_policy(self) -> bool:
         """Return whether course.toml replaces nbgrader's late penalties. Raise if both have one."""

@@ -96,9 +96,13 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
         directory = Path(self._format_dest(assignment_id, student_id))
         for path in list(directory.rglob("*")) if self.coursedir.groupshared else ():
             take_ownership(path)
-        if self.settings.mode or self._guidance != Guidance():
-            rewrite_in(directory, self._guidance.apply)
+        if guidance := self.course_guidance():
+            rewrite_in(directory, guidance.apply)
         super().set_permissions(assignment_id, student_id)
+
+    def course_guidance(self) -> Guidance | None:
+        """Return the help that this step's output should have, or None to keep that of its input."""
+        return self._guidance if self.settings.mode or self._guidance != Guidance() else None
 
     def find_lab(self) -> Lab:
         """Return the lab or milestone with the assignment's name."""

@@ -1,4 +1,4 @@
-"""`nbgrader generate_assignment`, with a check that nobody has solved the lab in its source.
+"""`nbgrader generate_assignment`, adapted to release no solution that is in a lab's source.
 
 This module also rebuilds the notebooks that students received, which grading starts from.
 """
@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import shutil
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import chdir, contextmanager
 from pathlib import Path
 from typing import Any
@@ -16,7 +16,7 @@ import nbformat
 from nbformat import NotebookNode
 from nbformat.v4 import new_markdown_cell, new_notebook
 from nbgrader.api import Gradebook, MissingEntry
-from nbgrader.converters import GenerateAssignment
+from nbgrader.converters import BaseConverter, GenerateAssignment
 from nbgrader.coursedir import CourseDirectory
 from nbgrader.preprocessors import (
     ClearOutput,
@@ -25,11 +25,13 @@ from nbgrader.preprocessors import (
     InstantiateTests,
     SaveCells,
 )
+from nbgrader.utils import find_all_files
 from traitlets import Bool
 from traitlets.config import LoggingConfigurable
 from traitlets.utils.importstring import import_item
 
 from autograder.catalog import Lab
+from autograder.course.distribution.added_files import read_start
 from autograder.course.distribution.student_points import student_files
 from autograder.course.distribution.update import LAB_MANIFEST
 from autograder.course.nbgrader import validation
@@ -44,12 +46,26 @@ from autograder.course.nbgrader.preprocessors import (
     WeighCells,
 )
 from autograder.course.nbgrader.source_edits import ignored_edits
+from autograder.course.nbgrader.source_files import edited_stubs, files_for_students
 from autograder.course.nbgrader.staging import is_answer
-from autograder.grading.notebook.cell_record import BACKUP_SUFFIX
-from autograder.grading.notebook.file_sync import read_saved_notebook, read_text
+from autograder.text_files import replace_file
+
+_FROM_ADD_LAB = (LAB_MANIFEST.name, "*.new", "*.new[0-9]*")
 
 
-class _LabGenerator(LabConverter, GenerateAssignment):  # type: ignore[misc]  # nbgrader has no types
+class _SelectiveCopier(BaseConverter):  # type: ignore[misc]  # nbgrader has no types
+    """A base class that copies only some files. It must follow nbgrader's converter, which calls it."""
+
+    _released: Sequence[str] = ()
+
+    def init_assignment(self, assignment_id: str, student_id: str) -> None:
+        source = Path(self._format_source(assignment_id, student_id))
+        destination = Path(self._format_dest(assignment_id, student_id))
+        for file in self._released:
+            replace_file(destination / file, (source / file).read_bytes(), mode_of=source / file)
+
+
+class _LabGenerator(LabConverter, GenerateAssignment, _SelectiveCopier):  # type: ignore[misc]  # nbgrader has no types
     """A converter that also accepts a milestone, whose source is a temporary copy of its lab."""
 
     standard, input_step = GenerateAssignment, "source"
@@ -63,6 +79,8 @@ class _LabGenerator(LabConverter, GenerateAssignment):  # type: ignore[misc]  # 
     def start_lab(self) -> None:
         course = self.coursedir
         self.require_source()
+        source = step_directory(course, "source", ".", self.lab.name)
+        self.select_files(source)
         # AUTOTEST would run the notebook, whose cells overwrite the lab's files.
         steps = without(self.preprocessors, WeighCells, InstantiateTests)
         self.preprocessors = [WeighCells, *map(_for_labs, steps)]
@@ -72,8 +90,23 @@ class _LabGenerator(LabConverter, GenerateAssignment):  # type: ignore[misc]  # 
             return
         with temporary_step(course, ".source-") as self._copy:
             copy = course.format_path(self._copy, ".", self.lab.assignment)
-            shutil.copytree(step_directory(course, "source", ".", self.lab.name), copy)
+            shutil.copytree(source, copy, ignore_dangling_symlinks=True)
             super().start_lab()
+
+    def select_files(self, source: Path) -> None:
+        """Choose the files to copy. Raise if a notebook is withheld, because nbgrader converts all."""
+        allowed = files_for_students(source, self.lab)
+        for notebook in sorted(source.glob("[!.]*.ipynb")):
+            if notebook.name not in allowed:
+                raise self.failure(
+                    f"Students would receive {notebook}, which is not part of the lab. Move it "
+                    "elsewhere or, if it is for them, name it in the lab's README.md."
+                )
+        ignored = [*self.coursedir.ignore, "*.ipynb", *_FROM_ADD_LAB]
+        found = map(Path, sorted(find_all_files(str(source), ignored)))
+        files = [file.relative_to(source).as_posix() for file in found]
+        self._released = [name for name in files if name in allowed]
+        self._left_out = [name for name in files if name not in allowed and name[0] != "."]
 
 
 class HandOut(_LabGenerator):
@@ -86,21 +119,34 @@ class HandOut(_LabGenerator):
     def start_lab(self) -> None:
         lab = self.lab
         source = step_directory(self.coursedir, "source", ".", lab.name)
-        if not self.changed_stubs:
-            marker = ClearSolutions(parent=self).begin_solution_delimeter
-            for location in _edited_stubs(source, lab, marker):
-                raise self.failure(
-                    f"{location} is not the lab's stub, and students would receive its contents. "
-                    "Restore the stub, or pass --HandOut.changed_stubs=True if this is intended."
-                )
-        for backup in source.glob(f"*.py{BACKUP_SUFFIX}*"):
-            raise self.failure(f"Students would receive the backup {backup}. Move it elsewhere.")
         with self._keeping_release():
             super().start_lab()
+        if self._left_out:
+            self.log.warning(
+                "Students do not get %s. To release a file, name it in the lab's README.md.",
+                ", ".join(self._left_out),
+            )
         for warning in ignored_edits(source, lab, self.settings):
             self.log.warning("%s", warning)
         if not self.no_database:
             sync_due_date(self.coursedir, lab.assignment)
+
+    def select_files(self, source: Path) -> None:
+        """Choose the files to copy, and raise if they or the notebooks may contain a solution."""
+        super().select_files(source)
+        marker = ClearSolutions(parent=self).begin_solution_delimeter
+        for file in (source / name for name in self._released):
+            if marker.encode() in read_start(file):
+                raise self.failure(
+                    f"Students would see the text after {marker} in {file}, because nbgrader clears "
+                    "solutions only in notebooks. Remove the solution from that file."
+                )
+        if not self.changed_stubs:
+            for location in edited_stubs(source, self.lab, self._released, marker):
+                raise self.failure(
+                    f"{location} is not the lab's stub, and students would receive its contents. "
+                    "Restore the stub, or pass --HandOut.changed_stubs=True if this is intended."
+                )
 
     def init_destination(self, assignment_id: str, student_id: str) -> bool:
         should_generate: bool = super().init_destination(assignment_id, student_id)
@@ -131,9 +177,6 @@ class HandOut(_LabGenerator):
     def set_permissions(self, assignment_id: str, student_id: str) -> None:
         """Add the course's points and visible tests to the release, which is otherwise complete."""
         lab, directory = self.lab, Path(self._format_dest(assignment_id, student_id))
-        for pattern in (LAB_MANIFEST.name, "*.new", "*.new[0-9]*"):  # from `autograder add-lab`
-            for file in list(directory.rglob(pattern)):
-                file.unlink()
         if not (limits := directory / validation.RELEASED_FILE).exists():
             limits.write_text(validation.RELEASED_SETTINGS, encoding="utf-8")
         if lab.milestone:  # the tests need the files in a directory with the lab's name
@@ -177,23 +220,6 @@ def _cover_notebook(lab: Lab) -> NotebookNode:
     text = f"Work in [{path}]({path}). Keep this file, because nbgrader needs it to fetch your feedback."
     notebook: NotebookNode = new_notebook(cells=[new_markdown_cell(text, id="link")])
     return notebook
-
-
-def _edited_stubs(folder: Path, lab: Lab, marker: str = "BEGIN SOLUTION") -> Iterator[str]:
-    """Yield a description of each lab file or file cell that differs from its stub.
-
-    A cell with a marked solution region does not count, because nbgrader clears the region.
-    """
-    saved = read_saved_notebook(folder, lab)
-    for file in lab.files:
-        path = folder / file.split("/")[1]
-        text, cell = read_text(path), saved.texts.get(file)
-        if file not in saved.stubs:
-            continue
-        if text is not None and not saved.is_stub(file, text):
-            yield str(path)
-        if cell is not None and marker not in cell and not saved.is_stub(file, cell):
-            yield f"The cell of {path.name} in {folder / lab.name}.ipynb"
 
 
 def load_source_notebooks(

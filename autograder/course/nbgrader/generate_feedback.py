@@ -10,6 +10,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+import nbformat
 from nbconvert.preprocessors import ExecutePreprocessor
 from nbformat import NotebookNode
 from nbformat.v4 import new_code_cell, new_markdown_cell, new_output
@@ -26,6 +27,7 @@ from autograder.course.nbgrader.feedback_html import escape_all
 from autograder.course.nbgrader.paths import LiteralNameConverter
 from autograder.course.nbgrader.policy import refresh_policy
 from autograder.course.nbgrader.preprocessors import FIRST_FAILURE, Processed, Resources
+from autograder.course.stubs.guidance import encode_notebook
 from autograder.report.page import NAME
 from autograder.report.render.html import render_heading
 from autograder.sanitize import escaped, line
@@ -61,6 +63,16 @@ class HideMarkScheme(FeedbackPreprocessor, ClearMarkScheme):  # type: ignore[mis
         return cleared
 
 
+class ApplyGuidance(FeedbackPreprocessor):
+    """A preprocessor that gives the steps the mode, outlines and approaches that the course has now."""
+
+    def preprocess(self, nb: NotebookNode, resources: Resources) -> Processed:
+        if guidance := resources["nbgrader"].get("guidance"):
+            [data] = guidance.apply({Path("graded.ipynb"): encode_notebook(nb)}).values()
+            nb = nbformat.reads(data.decode(), as_version=4)
+        return nb, resources
+
+
 class ExplainGrade(FeedbackPreprocessor):
     """A preprocessor that states what was deducted and why. It runs before `GetGrades`."""
 
@@ -83,7 +95,7 @@ class GiveBack(LabConverter, LiteralNameConverter, GenerateFeedback):  # type: i
     def start_lab(self) -> None:
         self._ledger = refresh_policy(self, self.coursedir, self.lab.assignment) or Ledger()
         self._cells = read_cells(Path(self.coursedir.root), self.lab.assignment)
-        first = HideTests, HideMarkScheme, ExplainGrade
+        first = HideTests, HideMarkScheme, ApplyGuidance, ExplainGrade
         others = without(self.preprocessors, *first, NameStudent, ExecutePreprocessor)
         self.preprocessors = [*first, *others, NameStudent]
         with self.hiding_messages("Late submission penalty"):  # a warning even if it is 0
@@ -94,6 +106,7 @@ class GiveBack(LabConverter, LiteralNameConverter, GenerateFeedback):  # type: i
     def init_single_notebook_resources(self, notebook_filename: str) -> Resources:
         resources: Resources = super().init_single_notebook_resources(notebook_filename)
         info, ledger = resources["nbgrader"], self._ledger
+        info["guidance"] = self.course_guidance()
         if statement := ledger.statements.get(info["student"]):
             notebook, cells = Path(notebook_filename), self._cells.get(info["student"], [])
             code = ledger.origins.get(info["student"], Origin()).files

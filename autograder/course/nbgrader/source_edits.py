@@ -80,8 +80,8 @@ def _edited_files(source: Path, lab: Lab) -> Iterator[str]:
         elif file in provided_files() and not is_handout_version(text, file):
             yield (
                 f"Your edit of {path} is ignored, because the tests use the original of a provided "
-                "file. Put your code in a new file beside it. To restore the original, delete it "
-                f"and run `autograder add-lab {lab.name}`."
+                "file. Put your code in a new file, and name it in README.md. To restore the "
+                f"original, delete it and run `autograder add-lab {lab.name}`."
             )
         elif path.name.startswith("test_"):
             yield f"{path} will not run during grading. {_OWN_TESTS}"

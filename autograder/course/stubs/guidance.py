@@ -25,6 +25,7 @@ from autograder.catalog import BUILT_IN
 from autograder.course.stubs.markers import StubsError
 from autograder.grading.handout_rules import HINTS_FILE
 from autograder.steps import MODES, STEPS_FILE, Mode, Step, encode_steps
+from autograder.text_files import replace_file
 
 APPROACH_TITLES: Mapping[Mode, str] = {"guided": "Approach", "design": "Hint: the approach"}
 OUTLINE_TITLE = "Hint: an outline"
@@ -166,7 +167,7 @@ def rewrite_in(directory: Path, change: Callable[[dict[Path, bytes]], dict[Path,
     files = {path: path.read_bytes() for path in paths if path.is_file() and not path.is_symlink()}
     for path, data in change(files).items():
         if data != files.get(path):
-            path.write_bytes(data)
+            replace_file(path, data)  # nbgrader's copies may be read-only
 
 
 def encode_notebook(notebook: Mapping[str, Any]) -> bytes:

@@ -197,14 +197,34 @@ def test_hidden_tests_and_the_secret_are_not_released_with_the_source(tmp_path):
         ["write", "course.toml", 'secret_file = "source/lock/secret"'],
         ["refused", "generate_assignment", "lock"],
         ["refused", "autograde", "lock"],
-        ["write", "course.toml", ""],
-        ["write", "source/lock/lock.py.backup-1", SOLVED],
-        ["refused", "generate_assignment", "lock"],
     )
-    assert "Students would receive the backup" in log
     assert f"There is no submission in {tmp_path}/submitted/*/lock." in log
     assert log.count("students would receive") == 3
     assert not (tmp_path / "release").exists()
+
+
+def test_feedback_follows_the_courses_hints_and_has_no_spare_solution(tmp_path):
+    course = join(tmp_path)
+    submit(course, "ada")
+    write_root(tmp_path / "source/lock", {"lock_solution.py": SOLVED, ".git/lock": SOLVED})
+    feedback = tmp_path / "feedback/ada/lock"
+
+    def folds(settings):
+        course.steps(["write", "course.toml", settings + QUICK], ["generate_feedback", "lock"])
+        titles = ("Approach", "Hint: the approach", "Hint: an outline")
+        page, hints = (
+            {title for title in titles if f">{title}</summary>" in (feedback / name).read_text()}
+            for name in ("lock.html", "HINTS.md")
+        )
+        assert page == hints
+        return page
+
+    course.steps(["write", "course.toml", f"approaches = false\n{QUICK}"], ["autograde", "lock"])
+    assert folds("") == {"Approach", "Hint: an outline"}
+    assert folds("outlines = false\n") == {"Approach"}
+    assert folds('mode = "design"\n') == {"Hint: the approach", "Hint: an outline"}
+    assert folds("approaches = false\n") == set()
+    assert contents(feedback).keys().isdisjoint({"lock_solution.py", ".git/lock"})
 
 
 def test_configure_keeps_a_courses_settings(tmp_path):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 from pathlib import Path
 from typing import Any
@@ -10,6 +11,7 @@ from typing import Any
 import pytest
 
 from autograder.catalog import REPOSITORY
+from tests.course.classes import SOLVED
 from tests.helpers import write_root
 
 KINDS: dict[str, dict[str, bool]] = {
@@ -124,6 +126,70 @@ def test_a_solved_lab_is_not_released(place: str, tmp_path: Path) -> None:
     assert any(
         "return None or" in text for text in handed_out(tmp_path, "lock", changed_stubs=True)
     ) == (place == "lock.ipynb")
+
+
+PLAIN = re.sub(r".*SOLUTION.*\n", "", SOLVED)
+SPARE = (
+    "lock_solution.py", "lock.py.bak", "lock.py~", "lock.py.backup-1", ".lock.py.swp", "old/lock.py",
+    "kv/clerk.py", ".git/objects/lock", "lock.zip", "solution",
+)  # fmt: skip
+
+
+def released(course: Path) -> set[str]:
+    directory = course / "release" / "lock"
+    return {str(path.relative_to(directory)) for path in directory.rglob("*") if path.is_file()}
+
+
+def test_only_the_added_files_that_the_lab_names_are_released(tmp_path, caplog) -> None:
+    hidden = cell("test", "x\n" + region("HIDDEN TESTS", "import lock_solution"))
+    lab(tmp_path, cell("text", "from lock import helper"), hidden)
+    source = tmp_path / "labs" / "lock"
+    handout = f"{(source / 'README.md').read_text('utf-8')}\nSee [these](slides.pdf), and `data/`."
+    named = {"helper.py": "open('a.csv')", "a.csv": "", "slides.pdf": "", "data/b.txt": ""}
+    write_root(source, {**dict.fromkeys(SPARE, PLAIN), **named, "README.md": handout})
+    handed_out(tmp_path, "lock")
+    own_files = {"HINTS.md", "README.md", "lock.ipynb", "lock.py", "steps.json"}
+    assert released(tmp_path) - {"grading.json", "nbgrader_config.json"} == {*own_files, *named}
+    assert "Students do not get kv/clerk.py, lock.py.backup-1," in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "options", "message"),
+    [
+        ("mine.py", PLAIN, {}, "is not the lab's stub"),
+        ("mine.py", SOLVED, {"changed_stubs": True}, "clears solutions only in notebooks"),
+        ("lock.py", SOLVED, {"changed_stubs": True}, "clears solutions only in notebooks"),
+    ],
+)
+def test_a_named_solution_is_not_released(name, text, options, message, tmp_path) -> None:
+    from nbgrader.converters import NbGraderException
+
+    lab(tmp_path, cell("text", "%load mine.py"))
+    write_root(tmp_path / "labs" / "lock", {name: text})
+    with pytest.raises(NbGraderException, match=message):
+        handed_out(tmp_path, "lock", **options)
+    assert not (tmp_path / "release").exists()
+
+
+def test_a_solution_in_another_notebook_is_not_released(tmp_path: Path) -> None:
+    from nbgrader.converters import NbGraderException
+
+    def refused(message: str) -> None:
+        with pytest.raises(NbGraderException, match=message):
+            handed_out(tmp_path, "lock")
+
+    lab(tmp_path)
+    source = tmp_path / "labs" / "lock"
+    own(tmp_path, cell("text", PLAIN))
+    (tmp_path / "labs/hw1/hw1.ipynb").rename(source / "scratch.ipynb")
+    refused("scratch.ipynb, which is not part of the lab")
+    write_root(source, {"README.md": "Begin with scratch.ipynb."})
+    refused("scratch.ipynb is not the lab's stub")
+    (source / "scratch.ipynb").unlink()
+    text = (source / "lock.ipynb").read_text("utf-8")
+    (source / "lock.ipynb").unlink()
+    write_root(source, {"lab3.ipynb": text.replace("raise NotImplementedError", "return ")})
+    refused("lab3.ipynb is not the lab's stub")
 
 
 def test_an_earlier_release_is_checked_for_solutions(tmp_path: Path) -> None:
