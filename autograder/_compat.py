@@ -881,7 +881,7 @@ NAMES: dict[str, str] = {
         _STYLE account=render_summary cell_page=render_results
         picture=_render_illustrated_failure section=_render_section stopped=_status_messages
         _undecided_note unknown_cell=render_manual_cell versions=_describe_versions""",
-    "nbgrading.handout": "Register=RegisterAssignment changed=_edited_stubs",
+    "nbgrading.handout": "Register=RegisterAssignment",
     "nbgrading.homework": """
         NOT_CONFINED=_NO_SANDBOX_MESSAGE
         is_homework=autograder.course.nbgrader._released:is_homework
@@ -1185,7 +1185,6 @@ NAMES: dict[str, str] = {
     "stubs.handout": "ROW=_ROW_WITHOUT_POINTS with_points=_fill_in_points",
     "stubs.markers": "Refused=RegionError regions=find_regions",
     "stubs.source": "Closed=InlineScope",
-    "stubs.tree": "WRITTEN_BY_HAND=_NOT_GENERATED",
     "submission": """
         obstacles_in=find_blocking_problems problem_of=file_problem problems_of=find_problems""",
     "suites.exactly_once.appends": """
