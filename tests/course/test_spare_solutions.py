@@ -130,8 +130,8 @@ def test_a_handout_with_a_solution_is_not_prepared_for_publishing(handout):
 
 def test_a_student_can_update_a_handout_from_the_package(handout):
     write_root(handout, WORK)
-    update(handout, "--mode=design")
-    update(handout, "--mine")
+    assert "add --mine" in update(handout, "--mode=design", code=2)
+    update(handout, "--mode=design", "--mine")
     assert sorted(leaks(handout)) == sorted(WORK)
 
 

@@ -133,7 +133,7 @@ def plan_update(
     manifest = before.for_course(settings, mode)
     is_handout = (directory / "autograder" / "__init__.py").is_file()
     is_instructors = is_handout and read_manifest(REPOSITORY) is None
-    is_published = is_instructors and not is_mine and mode is None
+    is_published = is_instructors and not is_mine
     present = [lab for lab in BUILT_IN.values() if _has_lab(directory, lab, is_published)]
     if wanted is None:
         wanted = [lab for lab in BUILT_IN.values() if lab.has_suite and not is_instructors]

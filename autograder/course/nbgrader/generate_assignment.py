@@ -34,6 +34,7 @@ from autograder.catalog import Lab
 from autograder.course.distribution.added_files import read_start
 from autograder.course.distribution.student_points import student_files
 from autograder.course.distribution.update import LAB_MANIFEST
+from autograder.course.lab_files import defines_solution
 from autograder.course.nbgrader import validation
 from autograder.course.nbgrader.converter import LabConverter, without
 from autograder.course.nbgrader.due_dates import sync_due_date
@@ -47,7 +48,7 @@ from autograder.course.nbgrader.preprocessors import (
 )
 from autograder.course.nbgrader.source_edits import ignored_edits
 from autograder.course.nbgrader.source_files import edited_stubs, files_for_students
-from autograder.course.nbgrader.staging import is_answer
+from autograder.course.nbgrader.staging import file_written_by, is_answer
 from autograder.text_files import replace_file
 
 _FROM_ADD_LAB = (LAB_MANIFEST.name, "*.new", "*.new[0-9]*")
@@ -232,6 +233,7 @@ def load_source_notebooks(
     notebooks = {}
     for path in sorted(folder.glob("*.ipynb")):
         notebook = nbformat.read(path, as_version=4)
+        notebook.cells = [cell for cell in notebook.cells if not _is_trial(cell, lab)]
         _match_released_cells(notebook, path.stem, lab, gradebook, parent)
         resources = {"nbgrader": {"assignment": lab.assignment}}
         for preprocessor in (
@@ -243,6 +245,12 @@ def load_source_notebooks(
         _restore_released_text(notebook, path.stem, lab, gradebook)
         notebooks[path.name] = notebook
     return notebooks
+
+
+def _is_trial(cell: NotebookNode, lab: Lab) -> bool:
+    """Return whether a cell is an ordinary one with a solution, which the feedback would show."""
+    is_ordinary = cell.cell_type == "code" and "nbgrader" not in cell.metadata
+    return is_ordinary and file_written_by(cell, lab) is None and defines_solution(cell.source, lab)
 
 
 def _match_released_cells(

@@ -207,7 +207,10 @@ def test_feedback_follows_the_courses_hints_and_has_no_spare_solution(tmp_path):
     course = join(tmp_path)
     submit(course, "ada")
     write_root(tmp_path / "source/lock", {"lock_solution.py": SOLVED, ".git/lock": SOLVED})
-    feedback = tmp_path / "feedback/ada/lock"
+    feedback, source = tmp_path / "feedback/ada/lock", tmp_path / "source/lock/lock.ipynb"
+    notebook = nbformat.read(source, 4)
+    notebook.cells.append(nbformat.v4.new_code_cell("class Lock: the_whole_answer"))
+    nbformat.write(notebook, source)
 
     def folds(settings):
         course.steps(["write", "course.toml", settings + QUICK], ["generate_feedback", "lock"])
@@ -225,6 +228,7 @@ def test_feedback_follows_the_courses_hints_and_has_no_spare_solution(tmp_path):
     assert folds('mode = "design"\n') == {"Hint: the approach", "Hint: an outline"}
     assert folds("approaches = false\n") == set()
     assert contents(feedback).keys().isdisjoint({"lock_solution.py", ".git/lock"})
+    assert "the_whole_answer" not in (feedback / "lock.html").read_text()
 
 
 def test_configure_keeps_a_courses_settings(tmp_path):
