@@ -8,6 +8,7 @@ from pathlib import Path
 from setuptools import setup
 from setuptools.command.build_py import build_py
 from setuptools.command.egg_info import egg_info
+from setuptools.command.sdist import sdist
 
 sys.path.insert(0, str(Path(__file__).parent))
 from autograder.course.lab_files import SAVED_WORK_DIR, files_with_work, is_public
@@ -26,12 +27,7 @@ class Build(build_py):
     def run(self) -> None:
         """Build the packages, then replace each link's copy with the top-level file."""
         if not self.editable_mode:
-            for file in files_with_work(LABS):
-                sys.exit(
-                    f"{file} has been edited, so the package might contain a solution. To work in "
-                    "this clone, use `pip install -e .`. Otherwise run `autograder stubs`, which "
-                    f"moves your work to {SAVED_WORK_DIR}/."
-                )
+            require_unsolved()
             shutil.rmtree(Path(self.build_lib, LABS), ignore_errors=True)  # of an earlier build
         super().run()
         for copy in Path(self.build_lib, "autograder", "_metadata").glob("*"):
@@ -46,6 +42,25 @@ class Build(build_py):
     def find_data_files(self, package: str, src_dir: str) -> list[str]:
         """Return a package's other files, without those that somebody added to `labs/`."""
         return [file for file in super().find_data_files(package, src_dir) if is_public(Path(file))]
+
+
+class SourceArchive(sdist):
+    """A source distribution that includes no solution. `Build` selects its files."""
+
+    def run(self) -> None:
+        """Check the labs, then write the archive."""
+        require_unsolved()
+        super().run()
+
+
+def require_unsolved() -> None:
+    """Exit if somebody has worked in `labs/`."""
+    for file in files_with_work(LABS):
+        sys.exit(
+            f"{file} has been edited, so the package might contain a solution. To work in this clone, "
+            "use `pip install -e .`. Otherwise run `autograder stubs`, which moves your work to "
+            f"{SAVED_WORK_DIR}/."
+        )
 
 
 class MetadataForPyPI(egg_info):
@@ -78,4 +93,4 @@ def description(readme: str, repository: str, name: str, version: str) -> str:
 
 
 if __name__ == "__main__":
-    setup(cmdclass={"build_py": Build, "egg_info": MetadataForPyPI})
+    setup(cmdclass={"build_py": Build, "egg_info": MetadataForPyPI, "sdist": SourceArchive})

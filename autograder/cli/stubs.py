@@ -34,7 +34,8 @@ from autograder.course.stubs import StubsError, build, check, undeclared_files
 def stubs_command(only_check: bool, solutions: Path, labs: Path) -> None:
     """Generate the stubs in labs/ from solutions/.
 
-    A file in labs/ that you have worked in is first copied to saved-work/. Files that you added stay.
+    Edited code and used notebooks are first copied to saved-work/, and any other text that is replaced
+    to _build/replaced/. Files that you added stay.
     """
     try:
         with input_errors(writing=None if only_check else labs):

@@ -117,6 +117,10 @@ def test_a_solved_lab_stops_the_build(site: Path, tmp_path: Path) -> None:
     shutil.copy(SOLUTIONS / "lock" / "lock.py", source / "labs" / "lock")
     with pytest.raises(AssertionError, match=r"lock\.py has been edited"):
         pip("wheel", source, "--wheel-dir", tmp_path / "wheels")
+    for hook, code in (("build_sdist", 1), ("build_editable", 0)):
+        program = f"from setuptools import build_meta; build_meta.{hook}('..')"
+        done = subprocess.run([sys.executable, "-c", program], cwd=source, capture_output=True)
+        assert (done.returncode, b"has been edited" in done.stderr) == (code, bool(code))
 
 
 def test_description_has_no_relative_links(site: Path) -> None:
