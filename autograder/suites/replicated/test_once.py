@@ -189,6 +189,7 @@ async def test_duplicates_in_flight(cluster: Cluster) -> None:
             because = f"the value 'a' was followed by ann's {type} of 'b' and bob's append of 'c'"
             await group.expect_value(key, value, because)
     await _repeat_empty_append(group)
+    await _append_equal_values(group)
     for type in _WRITES.values():
         await _retry_lost_entry(group, type)
     await walk_servers(group, 14, exact_reads=True)
@@ -201,6 +202,14 @@ async def _repeat_empty_append(group: OnceGroup) -> None:
     await group.expect(append, "", because=_IN_ORDER)
     await group.expect(group.operation("bob", "put", key, "a"), OK)
     await group.expect(append, "", because=_SAME_REPLY)
+
+
+async def _append_equal_values(group: OnceGroup) -> None:
+    """Require that a client's next append is executed, although it has the same key and value."""
+    key = group.new_key()
+    for old in ("", "a"):
+        await group.expect(group.operation("ann", "append", key, "a"), old, because=_IN_ORDER)
+    await group.expect_value(key, "aa", "ann's two appends of 'a' had different numbers")
 
 
 async def _retry_lost_entry(group: OnceGroup, type: str) -> None:
