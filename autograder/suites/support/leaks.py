@@ -12,7 +12,9 @@ from autograder.testing import Cluster, Requirement
 _PADDING = "-" * 35_000 + "\N{GRINNING FACE}"
 _SIZE = 4 * len(_PADDING)  # bytes
 _LIMIT = 6 * _SIZE  # allows for a larger heap, and for variables that hold the last requests
-_SEQUENCES = 10
+# A leak first fills the free space in the heap, where it doesn't show. That is room for about ten
+# strings in a process that had to compile its modules, because no bytecode was cached.
+_SEQUENCES = 30
 
 
 def long_string(name: str) -> str:
