@@ -3,7 +3,7 @@
 They run last, so that they use no time that a graded test needs. One that does not pass is reported
 to pytest as skipped, which leaves the exit code alone, and gets its own section and count in the
 terminal. It fails like any other test if the course gives it points. So does a test on the student's
-own layers, which runs only on request, and a test with `@fails_pytest`.
+own layers, which runs only on request.
 """
 
 from __future__ import annotations
@@ -16,7 +16,6 @@ import pytest
 from autograder.cluster.runner.decorators import (
     ON_OWN_LAYERS,
     WITHOUT_FALLBACK,
-    can_fail_pytest,
     is_optional,
 )
 from autograder.cluster.runner.runs import Outcome
@@ -45,7 +44,8 @@ def fail(item: pytest.Item, verdict: TestVerdict, report: str) -> NoReturn:
 
 def is_binding(item: pytest.Item, is_attempted: bool = True) -> bool:
     """Return whether the failure of an optional test fails the session."""
-    return (_fails_session(item) and is_attempted) or item.name in lab_options(item.config).counted
+    is_counted = item.name in lab_options(item.config).counted
+    return is_counted or (_is_on_own_layers(item) and is_attempted)
 
 
 def note_fallback(
@@ -141,8 +141,3 @@ def _is_optional(item: pytest.Item) -> bool:
 
 def _is_on_own_layers(item: pytest.Item) -> bool:
     return _is_optional(item) and item.name.endswith(ON_OWN_LAYERS)
-
-
-def _fails_session(item: pytest.Item) -> bool:
-    is_marked = isinstance(item, pytest.Function) and can_fail_pytest(item.function)
-    return is_marked or _is_on_own_layers(item)

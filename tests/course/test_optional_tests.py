@@ -110,11 +110,6 @@ def test_grade_reports_optional_tests_without_changing_its_exit_code(tmp_path, m
     assert "<svg" in page.partition("This test is optional")[2]
 
 
-def test_a_marked_optional_test_fails_pytest(tmp_path):
-    apply(read(HERE / "mapreduce" / "tasks_keyed_by_file_name.toml"), SOLUTIONS, tmp_path / "labs")
-    assert "1 failed" in run_pytest(tmp_path, "labs/mapreduce -k repeated_input --minimize 0", 1)
-
-
 @pytest.fixture
 def course(tmp_path, monkeypatch):
     shutil.copytree(GIVEN / "replicated", tmp_path / "labs" / "replicated")

@@ -17,6 +17,7 @@ VARIANTS = {
     "coordinator_exits_after_the_maps": (_WAIT, f"        {_IF_DONE} self.done.set()\n{_WAIT}"),
     "last_input_first": ("for task in self.maps:", "for task in reversed(self.maps):"),
     "compressed_files": ('-{y}", part)', '-{y}", zlib.compress(part, 9))'),
+    "large_headers": ('-{y}", part)', '-{y}", bytes(65_536) + part)'),
     "no_empty_files": (_WRITE, f"part and {_WRITE}"),
     "slow_worker": ("while True:", "while await asyncio.sleep(5, True):"),
 }

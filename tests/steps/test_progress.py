@@ -145,12 +145,12 @@ def test_name_selects_a_step_or_a_part(lab, name, expected):
     assert [step.name for step in steps_named(steps_of(LABS[lab]), name)] == expected.split()
 
 
-def test_step_without_points_is_required_only_before_a_step_that_builds_on_it():
+def test_step_is_required_only_if_one_of_its_tests_counts():
     def names(lab, **changes):
         return [step.name for step in checklist_of(replace(LABS[lab], **changes)).steps]
 
     assert names("mapreduce") == ["1", "2a", "2b", "3", "4", "5"]
-    assert names("mapreduce", selected=("test_word_count",)) == ["2a", "2b"]
+    assert names("mapreduce", selected=("test_word_count",)) == ["2b"]
     assert names("mapreduce", selected=("test_one_input",)) == ["1"]
     assert names("mapreduce", selected=("test_inverted_index",)) == ["3"]
     assert "own_layers" not in names("replicated", own_layers=True)

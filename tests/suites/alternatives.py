@@ -18,8 +18,6 @@ from autograder.grading import tests as suites
 
 DESIGNS = Path(__file__).parent / "designs"
 _INCOMPLETE = {"elections_alone"}  # partial solutions, which other tests use
-# Optional tests of advice that a design ignores on purpose, to show that this costs no points.
-_EXEMPT = {("kv_with_a_fixed_timeout", "test_memory_of_missing_keys")}
 
 
 def _required_tests(root: Path, lab: Lab) -> Iterator[suites.ListedTest]:
@@ -40,6 +38,5 @@ TRIALS = {
     for lab in LABS.values()
     if (root / lab.name).is_dir()
     for test in _required_tests(root, lab)
-    if (root.name, test.name) not in _EXEMPT
 }
 by_design = pytest.mark.parametrize(("root", "lab", "test"), TRIALS.values(), ids=TRIALS)

@@ -131,6 +131,68 @@ def test_repeated_releases_do_not_require_a_canceled_acquire_to_end(tmp_path: Pa
     assert_passes(test_holders.test_release_twice, tmp_path, {"lock/lock.py": lock})
 
 
+SHIELDS_ITS_RELEASE = """
+class Lock(Lock):
+    releasing = None
+
+    async def release(self):
+        if self.releasing is None or self.releasing.done():
+            self.releasing = asyncio.create_task(super().release())
+        await asyncio.shield(self.releasing)
+"""
+DELAYS_THE_CANCELLATION = """
+class Lock(Lock):
+    async def release(self):
+        try:
+            await super().release()
+        except asyncio.CancelledError:
+            await super().release()
+            raise
+"""
+CLEANS_UP_SLOWLY = """
+class Lock(Lock):
+    async def acquire(self):
+        assert not self._held or (await self._read())[1] > self._held, "see rule 7"
+        await super().acquire()
+
+    async def release(self):
+        try:
+            await asyncio.sleep(0.1)
+            await super().release()
+        except asyncio.CancelledError:
+            await asyncio.sleep(1)
+            raise
+"""
+ASKS_THE_STORE = """
+class Lock(Lock):
+    async def release(self):
+        holder, version = await self._read()
+        if holder == self._holder_id:
+            await self._try_put(_FREE, version)
+"""
+
+
+@pytest.mark.slow_variations
+@pytest.mark.parametrize(
+    "design",
+    [SHIELDS_ITS_RELEASE, DELAYS_THE_CANCELLATION, CLEANS_UP_SLOWLY, ASKS_THE_STORE],
+    ids=["shield", "delayed cancellation", "slow cleanup", "no memory"],
+)
+def test_a_canceled_release_may_stop_or_continue(design: str, tmp_path: Path) -> None:
+    lock = solution("lock/lock.py") + design
+    assert_passes(test_holders.test_release_given_up, tmp_path, {"lock/lock.py": lock})
+
+
+@pytest.mark.parametrize(
+    "mutant", ["acquire_trusts_its_flag", "canceled_release_frees_next_holder"]
+)
+def test_two_holders_after_a_canceled_release_are_unsafe(mutant: str, tmp_path: Path) -> None:
+    root = apply(read(HERE / f"lock/{mutant}.toml"), SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, test_holders.test_release_given_up, host="inline")
+    assert not outcome.is_excused
+    assert outcome.failure.guarantee == "mutual exclusion"
+
+
 def test_release_may_assume_that_its_put_is_never_rejected(tmp_path: Path) -> None:
     put = "with contextlib.suppress(Maybe): await self._clerk.put(self._name, _FREE, version)"
     lock = replaced(

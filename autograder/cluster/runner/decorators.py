@@ -61,17 +61,6 @@ def is_optional(test: Callable[..., Any]) -> bool:
     return bool(getattr(test, "optional", False))
 
 
-def fails_pytest(test: TestT) -> TestT:
-    """Mark an `@optional` test whose failure, such as lost data, fails pytest but changes no grade."""
-    vars(test).update(fails_pytest=True)
-    return test
-
-
-def can_fail_pytest(test: Callable[..., Any]) -> bool:
-    """Return whether a test has `@fails_pytest`."""
-    return bool(getattr(test, "fails_pytest", False))
-
-
 def original_name(name: str) -> str:
     """Return the name of the test that an optional test repeats, or else `name` itself."""
     return name.removesuffix(WITHOUT_FALLBACK).removesuffix(ON_OWN_LAYERS)

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from itertools import pairwise
 
 import msgspec
 
@@ -21,7 +20,7 @@ class Checklist:
     Attributes:
         name: The argument of `autograder next`, such as "raft", "raft-elections" or "warm-up".
         lab: The lab, with the course's tests and points.
-        required: The names of the tests that count, and of those that decide a step without points.
+        required: The names of the tests that count.
     """
 
     name: str
@@ -35,21 +34,12 @@ def checklist_of(lab: Lab) -> Checklist:
     """Return the checklist of a lab or a milestone. It omits steps that add no required test."""
     title = lab.title if lab.directory else f"{lab_label(lab)}: {lab.title}"
     title += f", milestone {lab.milestone}" if lab.milestone else ""
-    counted, assigned = frozenset(test.name for test in list_tests(lab)), assigned_steps(lab)
-    required = counted.union(*(step.tests for step in _preparations(lab, assigned, counted)))
+    required = frozenset(test.name for test in list_tests(lab))
     steps, untested = [], set(required)
-    for step in assigned:
+    for step in assigned_steps(lab):
         steps += [step] if untested.intersection(step.tests) else []
         untested -= {*step.tests}
     return Checklist(lab.assignment, title, lab, steps, required)
-
-
-def _preparations(lab: Lab, assigned: Sequence[Step], counted: frozenset[str]) -> Iterator[Step]:
-    """Yield the steps without points on which the next step builds, as reduce tasks do on map tasks."""
-    for step, following in pairwise(steps_of(lab)):
-        is_free = counted.isdisjoint(step.tests)
-        if is_free and step in assigned and not counted.isdisjoint(following.tests):
-            yield step
 
 
 def warm_up_checklist() -> Checklist:

@@ -99,6 +99,12 @@ BOUNDED_MEMORY = Requirement(
     "The server keeps only each key's latest value and version: no overwritten values, and "
     "nothing about clients or earlier requests.",
 )
+FORGETS_MISSING_KEYS = Requirement(
+    MEMORY,
+    Kind.COST,
+    "The server keeps nothing for a key that doesn't exist, not even an empty entry or a lock.",
+    clause="Missing keys",
+)
 
 # The clerk
 KEEPS_RETRYING = Requirement(

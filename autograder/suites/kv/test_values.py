@@ -20,7 +20,7 @@ from autograder.suites.support.marks import needs_processes, needs_virtual_time
 from autograder.suites.support.scripts import log_step
 from autograder.suites.support.store_models import TEXTS
 from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import Cluster, First, enforces, is_request, optional, points
+from autograder.testing import Cluster, First, enforces, is_request, points
 
 SIMILAR_KEYS = (
     *("key", "Key", "key ", " key", "key1", "key10", "1key", "key:1", "ke"),
@@ -139,7 +139,7 @@ async def test_large_values(cluster: Cluster) -> None:
     await store.verify()
 
 
-@points(3)
+@points(2)
 @enforces(6)
 @needs_processes
 async def test_memory_of_many_clients(cluster: Cluster) -> None:
@@ -191,7 +191,7 @@ async def _memory(store: Store) -> int:
     return store.cluster.memory(store.server)
 
 
-@optional
+@points(1)
 @enforces(6)
 @needs_processes
 async def test_memory_of_missing_keys(cluster: Cluster) -> None:
@@ -203,4 +203,4 @@ async def test_memory_of_missing_keys(cluster: Cluster) -> None:
         await clerk.must_put(long_string(str(n)), "a", 3, Result.MISSING, Result.REJECTED)
         await clerk.must_miss(long_string(str(n)))
 
-    await check_no_leak(cluster, miss, partial(_memory, store), req.BOUNDED_MEMORY)
+    await check_no_leak(cluster, miss, partial(_memory, store), req.FORGETS_MISSING_KEYS)

@@ -39,6 +39,12 @@ ACQUIRES = Requirement(
     Kind.PROGRESS,
     "A waiting client acquires a free lock within 5 s, plus the time that the store takes.",
 )
+INDEPENDENT_STORES = Requirement(
+    PROGRESS,
+    Kind.PROGRESS,
+    "Locks in different stores never block each other, even if they have the same name.",
+    clause="Different stores",
+)
 FINISHES = Requirement(
     None,
     Kind.PROGRESS,
@@ -103,6 +109,13 @@ RELEASE_FREES = Requirement(
     "When the holder's release returns, the lock is free in the store or has passed to another "
     "client.",
     clause="Finished release",
+)
+REPEATED_RELEASE_FREES = Requirement(
+    RELEASE,
+    Kind.PROGRESS,
+    "A canceled release may not have freed the lock, so a repeated one returns only once it is free "
+    "or has passed to another client.",
+    clause="Canceled release",
 )
 IDLE_RELEASE = Requirement(
     RELEASE, Kind.PROGRESS, "A release does nothing if this object doesn't hold the lock."

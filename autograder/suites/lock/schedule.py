@@ -253,26 +253,32 @@ class LockSchedule(Schedule):
         super().__init__(sections, store, maybe)
         self._sections = sections
         self._entered: dict[Client, int] = {}  # the number of the store's requests by then
+        self._interrupted: set[Client] = set()  # the holders with a canceled release
 
     async def acquire(self, client: Client) -> bool:
         """Enter the critical section."""
         await self._sections.enter(client, self.name)
         if entered := self._sections.holder(self.name) is client:
             self._entered[client] = len(self.store.requests)
+            self._interrupted.discard(client)
         return entered
 
     async def release(self, client: Client) -> None:
         """Leave the critical section, and check that a holder's release has changed the store."""
         acquisitions = len(self._sections.waits)
         await self._sections.release(client, self.name)
-        if client in self.canceled or (since := self._entered.pop(client, None)) is None:
+        if client in self.canceled:
+            self._interrupted.add(client)
+            return
+        if (since := self._entered.pop(client, None)) is None:
             return
         if any(request.applied for request in self.store.requests[since:]):
             return
         await asyncio.sleep(HOP)  # it may have passed the lock on within its process
         if len(self._sections.waits) == acquisitions:
+            frees = req.REPEATED_RELEASE_FREES if client in self._interrupted else req.RELEASE_FREES
             with audit(self.cluster):
-                raise req.RELEASE_FREES.broken(
+                raise frees.broken(
                     f"{client.id}'s release of the lock {self.name!r} returned, but the store has "
                     f"applied no put since {client.id} acquired it; expected the lock to be free",
                     [self.cluster.history.last(client.id, "release")],

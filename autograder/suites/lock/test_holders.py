@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from functools import partial
+from itertools import product
 
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, CriticalSections, start
@@ -18,7 +19,7 @@ from autograder.suites.lock.sweeps import (
 )
 from autograder.suites.support.fake_store import ThrottlingStore, all_late, always_maybe, no_faults
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.testing import Cluster, enforces, optional, points, rules, within
+from autograder.testing import Cluster, enforces, points, rules, within
 
 LONG_HOLD = 30.0  # seconds
 LATENCY = 0.03  # seconds per reply during the long hold
@@ -162,7 +163,7 @@ async def test_wait_given_up(cluster: Cluster) -> None:
     await sections.must_wait(three, "a", 0.2)
 
 
-@points(4)
+@points(3)
 @enforces(5)
 async def test_release_by_another(cluster: Cluster) -> None:
     """Releasing a lock that the client doesn't hold has no effect, even after a canceled `acquire`."""
@@ -183,7 +184,7 @@ async def test_release_by_another(cluster: Cluster) -> None:
     await sections.must_wait(one, "a", 0.5)
 
 
-@points(4)
+@points(3)
 @enforces(5)
 async def test_release_twice(cluster: Cluster) -> None:
     """A repeated `release` frees no other client's lock, even after `Maybe` or a cancellation."""
@@ -223,25 +224,20 @@ async def _release_after_the_next_holder(schedule: Schedule) -> None:
     schedule.close()
 
 
-@optional
+@points(2)
 @enforces(1, 5)
 @needs_virtual_time
 async def test_release_given_up(cluster: Cluster) -> None:
-    """Repeating a canceled `release` frees the lock, and no later call takes it from the next holder."""
+    """After a canceled `release`, no call takes the lock from the next holder.
+
+    If there is no next holder yet, the lock is free by the time that a repeated `release` returns.
+    """
     store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=3)
-    for maybe in (False, True):
-        new = partial(LockSchedule, sections, store, maybe)
-        await sweep(cluster, new, "release", _release_at_once)
-        await sweep(cluster, new, "release", _acquire_after_the_next_holder)
-
-
-async def _release_at_once(schedule: Schedule) -> None:
-    one = schedule.clients[0]
-    await schedule.cancel(one)
-    await schedule.call(one, "release")
-    schedule.clients.remove(one)  # it may still hold the lock, so it must not call acquire
-    await schedule.finish()
+    # The scenarios that can show two holders come first, because a test ends at its first failure.
+    scenarios = _acquire_after_the_next_holder, _cancel_after_the_next_holder, _release_at_once
+    for scenario, maybe in product(scenarios, (False, True)):
+        await sweep(cluster, partial(LockSchedule, sections, store, maybe), "release", scenario)
 
 
 async def _acquire_after_the_next_holder(schedule: Schedule) -> None:
@@ -250,4 +246,19 @@ async def _acquire_after_the_next_holder(schedule: Schedule) -> None:
     await schedule.deliver(one)
     await schedule.call(two, "acquire")
     await schedule.call(one, "acquire" if two in schedule.holders else "release")
+    if one in schedule.canceled:  # it is still cleaning up, and may keep the lock (rule 7)
+        schedule.clients.remove(one)
+    await schedule.finish()
+
+
+async def _cancel_after_the_next_holder(schedule: Schedule) -> None:
+    await schedule.call(schedule.clients[1], "acquire")
+    await _acquire_after_the_next_holder(schedule)
+
+
+async def _release_at_once(schedule: Schedule) -> None:
+    one = schedule.clients[0]
+    await schedule.cancel(one)
+    await schedule.call(one, "release")
+    schedule.clients.remove(one)  # it may still hold the lock, so it must not call acquire
     await schedule.finish()

@@ -9,7 +9,7 @@ from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import NAMES, Client, CriticalSections, start
 from autograder.suites.support.fake_store import FakeStore, ThrottlingStore
-from autograder.testing import Cluster, enforces, optional, points, within
+from autograder.testing import Cluster, enforces, points, within
 
 HOLDERS = 350
 AWAITED = NAMES[-70:]  # locks for which one client waits at the same time
@@ -109,7 +109,7 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
         )
 
 
-@points(4)
+@points(3)
 @enforces(1, 2)
 async def test_names_are_independent(cluster: Cluster) -> None:
     """A held or awaited lock doesn't block locks with other names, however similar the names are."""
@@ -135,7 +135,7 @@ async def test_names_are_independent(cluster: Cluster) -> None:
     await sections.must_enter(one, "c")
 
 
-@optional
+@points(1)
 @enforces(2)
 async def test_stores_are_independent(cluster: Cluster) -> None:
     """A held lock doesn't block a lock with the same name in another store."""
@@ -143,6 +143,6 @@ async def test_stores_are_independent(cluster: Cluster) -> None:
     one, two = sections.clients
     await two.invoke("switch_store", FakeStore(cluster, id="store2").id)
     await sections.must_enter(one, "a")
-    with req.ACQUIRES.checking(at_fault=two.id):
+    with req.INDEPENDENT_STORES.checking(at_fault=two.id):
         what = f"{two.id} acquires the free lock 'a' in store2, while {one.id} holds 'a' in store"
         await within(sections.timeout, two.invoke("acquire", "a"), what)

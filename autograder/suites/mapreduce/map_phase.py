@@ -5,6 +5,7 @@ the last map task therefore plays no part.
 
 Students choose the format of intermediate files, so a key can only be found by its size. Every input
 has the same long, random word, which makes the file that holds it large even if it is compressed.
+Sizes do not prove that the output would be wrong, so these checks never cite a safety guarantee.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from __future__ import annotations
 import asyncio
 import math
 from contextlib import suppress
+from dataclasses import replace
 from random import Random
 from string import ascii_lowercase
 
@@ -22,7 +24,7 @@ from autograder.suites.mapreduce.diagnosis.data import wrong_name
 from autograder.suites.mapreduce.inputs import WORDS
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT, HANDOVER
-from autograder.testing import Cluster
+from autograder.testing import Cluster, Kind
 
 _WORKERS, _INPUTS, _REDUCES = 4, 7, 8  # one worker gets no second task
 _LETTERS = 40_000  # of the long word, which compress to no fewer than 23,500 bytes
@@ -30,6 +32,8 @@ _LARGE = 20_000  # bytes
 _TIME_LIMIT = 4 * HANDOVER  # seconds for two tasks: a worker may rest before and after each
 _ENDLESS = 90.0  # seconds
 _WORD = f"the word of {_LETTERS:,} letters"
+_OWN_PARTITION = replace(req.OWN_PARTITION, kind=Kind.DEVIATION, guarantee="")
+_ONE_PARTITION = replace(req.ONE_PARTITION, kind=Kind.DEVIATION, guarantee="")
 
 
 async def start_job(cluster: Cluster) -> Job:
@@ -80,7 +84,7 @@ async def check_partitions(job: Job) -> None:
                 if large
                 else f"none of mr-{x}-0 to mr-{x}-{_REDUCES - 1}"
             )
-            raise (req.OWN_PARTITION if large else req.MAP_FILES).broken(
+            raise (_OWN_PARTITION if large else req.MAP_FILES).broken(
                 f"{call.node} mapped {name}, and {found} in `folder` "
                 f"{'are' if large else 'is'} large enough to hold {_WORD} in that input; "
                 "expected it in exactly one of that task's files",
@@ -89,7 +93,7 @@ async def check_partitions(job: Job) -> None:
             )
         [(y, file)] = large.items()
         homes.setdefault(y, f"{call.node} wrote it to {file}")
-        req.ONE_PARTITION.check(
+        _ONE_PARTITION.check(
             len(homes) == 1,
             f"{_WORD} is in every input, but {' and '.join(homes.values())}; "
             "expected the same reduce task for both",
@@ -101,7 +105,9 @@ async def check_partitions(job: Job) -> None:
 def _large_files(job: Job, name: str) -> dict[int, str]:
     """Return the intermediate files of an input that can hold the long word, by reduce task."""
     x = job.inputs.index(name)
-    return {y: file for y in range(_REDUCES) if _size(job, file := f"mr-{x}-{y}") >= _LARGE}
+    sizes = [_size(job, f"mr-{x}-{y}") for y in range(_REDUCES)]
+    least = max(_LARGE, max(sizes) - _LARGE)  # in some formats, even an empty file is large
+    return {y: f"mr-{x}-{y}" for y, size in enumerate(sizes) if size >= least}
 
 
 def _size(job: Job, name: str) -> int:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from autograder.cluster.runner.decorators import fails_pytest
 from autograder.suites.mapreduce import generated
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.generated import Shape, run_generated_jobs
@@ -81,15 +80,14 @@ async def test_values_keep_their_emitted_order(cluster: Cluster) -> None:
     await run_generated_jobs(cluster, _EMITTED, ordered=True)
 
 
-@optional
-@fails_pytest
+@points(1)
 @enforces(1)
 async def test_repeated_input(cluster: Cluster) -> None:
     """An input that `files` lists several times is mapped once per entry, as in `sequential.py`."""
     await run_generated_jobs(cluster, _REPEATED)
 
 
-@points(2)
+@points(1)
 @enforces(1)
 async def test_inputs_as_they_are(cluster: Cluster) -> None:
     """`map` receives any file name exactly as it appears in `files`, and the unchanged contents."""

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from autograder.cluster.runner.decorators import fails_pytest
 from autograder.suites.mapreduce import map_phase
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.inputs import WORDS, texts, word_pairs
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import check_sorted
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testing import Cluster, enforces, optional, points
+from autograder.testing import Cluster, enforces, points
 
 
 @points(4)
@@ -37,7 +36,7 @@ async def test_inverted_index(cluster: Cluster) -> None:
     await job.finish({w: f"{len(names)} {','.join(names)}" for w, names in found.items() if names})
 
 
-@points(2)
+@points(1)
 @enforces(1, 2)
 async def test_word_search(cluster: Cluster) -> None:
     """Two workers find the lines that contain a word, with their file names and line numbers."""
@@ -88,8 +87,7 @@ async def test_workers_share_nothing(cluster: Cluster) -> None:
     await job.finish()
 
 
-@optional
-@fails_pytest
+@points(1)
 @enforces(1, 2, 4)
 @enforces(section="What must always hold")
 async def test_map_phase(cluster: Cluster) -> None:

@@ -21,10 +21,17 @@ from autograder.suites.mapreduce.recovery import (
 from autograder.suites.mapreduce.workers import make_app
 from autograder.suites.support.marks import needs_crash_points
 from autograder.suites.support.scripts import log_step
-from autograder.testing import DIE, Cluster, cases, enforces, optional, points, tear
+from autograder.testing import DIE, Cluster, cases, enforces, points, tear
+
+_RESTART_POINTS = {
+    "killed at its second file operation": (CHANGING, 2),
+    "killed at its fourth file operation": (CHANGING, 4),
+    "killed before its first rename": (RENAMING, 1),
+    "killed before its second rename": (RENAMING, 2),
+}
 
 
-@points(2)
+@points(1)
 @enforces(5)
 @needs_crash_points
 async def test_killed_before_writing(cluster: Cluster) -> None:
@@ -153,18 +160,19 @@ async def test_killed_while_idle(cluster: Cluster) -> None:
     await job.finish()
 
 
-@optional
+@points(1)
 @enforces(1, 3, 5)
 @needs_crash_points
 async def test_restarted_worker(cluster: Cluster) -> None:
     """A worker that restarts under the same node ID is not misled by its own unfinished files."""
     pairs = [(f"k{n}", cluster.random.randbytes(100).hex()) for n in range(1500)]
     app = make_app("pairs.py:Pairs", sort=True)
-    for nth in cases(cluster, {f"killed at file operation {n}": n for n in (2, 4)}):
-        job = Job(cluster, {"pairs": to_json(pairs)}, 1, app, folder=f"job{nth}", lenient=True)
+    for at, nth in cases(cluster, _RESTART_POINTS):
+        folder = f"job{len(cluster.members)}"
+        job = Job(cluster, {"pairs": to_json(pairs)}, 1, app, folder=folder, lenient=True)
         job.pairs = [pairs]
         await job.start(1)
-        await job.kill(job.workers[0], CHANGING, nth)
+        await job.kill(job.workers[0], at, nth)
         await asyncio.sleep(10)
         await cluster.restart(job.workers[0])
         await job.finish(expected_pairs_output(pairs))

@@ -96,7 +96,7 @@ class Workers:
         return await self.add_worker(**naps)
 
     def _name(self, prefix: str, first: int | None = None) -> str:
-        """Return a node name that was never used, because crashed workers do not restart."""
+        """Return a node name that was never used, so that a replacement is not taken for a restart."""
         taken = self.cluster.members
         if first is None and prefix not in taken:
             return prefix
