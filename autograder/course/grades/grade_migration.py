@@ -4,25 +4,33 @@ from __future__ import annotations
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.catalog import LABS, Lab
+from autograder.cluster.runner.decorators import is_optional
 from autograder.course.settings.renamed_tests import current_name
-from autograder.grading.tests import all_tests, lab_verdict, list_tests, with_weight
+from autograder.grading.tests import all_tests, lab_verdict, list_tests, undecided, with_weight
 from autograder.verdict import Grade, TestVerdict
 
 _NEWER_TEST_REASON = "this test was added after grading; grade the submission again"
 
 
 def update_to_current_suite(lab: Lab, grade: Grade) -> Grade:
-    """Return the grade with the current suite's tests and points, matching tests by name.
+    """Return the grade with the current suite's tests, matched by name. Removed tests are dropped.
 
-    Tests that were added since grading are undecided, and removed tests are dropped.
+    A verdict keeps its points, so that an upgrade changes a grade only when its submission is graded
+    again. A test without a verdict is undecided, and has points only if the course may have added it.
     """
-    points = {test.name: test.points for test in all_tests(lab)}
+    current = {test.name: test for test in all_tests(lab)}
     verdicts: dict[str, TestVerdict] = {}
     for test in [test for graded_lab in grade.labs for test in graded_lab.reported]:
         name = current_name(lab.name, test.name)
-        if name in points and (name == test.name or name not in verdicts):
-            verdicts[name] = with_weight(msgspec.structs.replace(test, name=name), points[name])
+        if name in current and (name == test.name or name not in verdicts):
+            points = (
+                current[name].points if is_optional(current[name].function) else test.max_points
+            )
+            verdicts[name] = with_weight(msgspec.structs.replace(test, name=name), points)
+    if lab.selected is None and not lab.directory:
+        for added in list_tests(LABS[lab.name]):
+            verdicts.setdefault(added.name, with_weight(undecided(added, _NEWER_TEST_REASON), 0))
     return msgspec.structs.replace(
         grade, labs=[lab_verdict(lab, verdicts, lambda name: _NEWER_TEST_REASON)]
     )
