@@ -128,7 +128,7 @@ def test_the_banner_agrees_with_the_grader(session, tmp_path):
     page.reload()
     tab.editor.wait_for()
     typist.check()
-    assert tab.text("#progress") == "13 of 24 tests passed (13 old)"
+    assert tab.text("#progress") == "14 of 26 tests passed (14 old)"
     tab.run()
     verdicts = graded(tab, tmp_path / "broken")
     failed = [name for name, passed in verdicts.items() if not passed]

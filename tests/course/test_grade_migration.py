@@ -15,7 +15,7 @@ from autograder.grading.tests import list_tests, sum_up, with_weight
 from autograder.verdict import Grade, LabVerdict, Verdict
 from tests.course.classes import make_grade
 
-SCORED, DONOR = "test_release_given_up", "test_release_twice"
+SCORED, DONOR = "test_release_given_up", "test_long_hold"
 HOLDERS = {"milestones": {"holders": {"tests": ["holders"]}}}
 Migration = Callable[[Lab, Grade], Grade]
 by_migration = pytest.mark.parametrize("migrate", [as_graded, update_to_current_suite])

@@ -17,6 +17,7 @@ COSTLY = {
     "test_long_hold",
     "test_wait_given_up",
     "test_release_twice",
+    "test_release_given_up",
     "test_pace",
     "test_waiting_costs_little",
 }

@@ -225,3 +225,10 @@ def test_a_report_without_its_file_cites_the_invariant(tmp_path: Path) -> None:
     outcome = run(tmp_path, Edit(WORKER, commit, f"if part: {commit}"), "empty_inputs")
     assert outcome.failure.rule.key == "Completed tasks have their files"
     assert not outcome.is_unsafe
+
+
+def test_a_restarted_worker_is_not_blamed_for_its_interrupted_task(tmp_path: Path) -> None:
+    edit = Edit(COORDINATOR, "_now() >= self.assigned_at + TASK_TIMEOUT", "False")
+    failure = run(tmp_path, edit, "restarted_worker").failure
+    assert (failure.rule.number, failure.clause) == (5, "Idle workers")
+    assert not failure.at_fault.startswith("w")

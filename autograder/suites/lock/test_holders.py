@@ -31,7 +31,7 @@ HOUR = 3_000.0  # seconds; close to an hour
 FAR_DELAY = 10.0  # seconds
 
 
-@points(4)
+@points(3)
 @enforces(1, 2)
 async def test_long_hold(cluster: Cluster) -> None:
     """A lock stays with its holder whichever client is paused, and is free for all once it is released.
@@ -88,7 +88,7 @@ async def _pass_hours(cluster: Cluster, sections: CriticalSections) -> None:
         await sections.leave(one, name)
 
 
-@points(4)
+@points(3)
 @enforces(4)
 @needs_virtual_time
 async def test_killed_holder(cluster: Cluster) -> None:
@@ -163,7 +163,7 @@ async def test_wait_given_up(cluster: Cluster) -> None:
     await sections.must_wait(three, "a", 0.2)
 
 
-@points(3)
+@points(4)
 @enforces(5)
 async def test_release_by_another(cluster: Cluster) -> None:
     """Releasing a lock that the client doesn't hold has no effect, even after a canceled `acquire`."""
@@ -184,7 +184,7 @@ async def test_release_by_another(cluster: Cluster) -> None:
     await sections.must_wait(one, "a", 0.5)
 
 
-@points(3)
+@points(4)
 @enforces(5)
 async def test_release_twice(cluster: Cluster) -> None:
     """A repeated `release` frees no other client's lock, even after `Maybe` or a cancellation."""

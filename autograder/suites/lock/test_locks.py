@@ -138,11 +138,12 @@ async def test_names_are_independent(cluster: Cluster) -> None:
 @points(1)
 @enforces(2)
 async def test_stores_are_independent(cluster: Cluster) -> None:
-    """A held lock doesn't block a lock with the same name in another store."""
-    sections = await start(cluster, ThrottlingStore(cluster), clients=2, processes=1)
-    one, two = sections.clients
+    """A held lock blocks a lock with the same name in its own store, but not in another."""
+    sections = await start(cluster, ThrottlingStore(cluster), clients=3, processes=1)
+    one, two, three = sections.clients
     await two.invoke("switch_store", FakeStore(cluster, id="store2").id)
     await sections.must_enter(one, "a")
+    await sections.must_wait(three, "a", 0.1)
     with req.INDEPENDENT_STORES.checking(at_fault=two.id):
         what = f"{two.id} acquires the free lock 'a' in store2, while {one.id} holds 'a' in store"
         await within(sections.timeout, two.invoke("acquire", "a"), what)

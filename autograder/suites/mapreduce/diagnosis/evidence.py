@@ -147,11 +147,19 @@ class Evidence:
 
     @cached_property
     def has_unique_names(self) -> bool:
-        """Whether each worker always sent the same name, and no other worker sent it."""
-        pairs = {
-            (s.worker, s.fields["worker"]) for s in self.steps if s.sends("get_task", *REPORTS)
-        }
-        return len(pairs) == len(dict(pairs)) == len({name for _, name in pairs})
+        """Whether each worker kept its name until it restarted, and no other worker sent it."""
+        requests = [step for step in self.steps if step.sends("get_task", *REPORTS)]
+        names = {((s.worker, self.restarts_before(s)), s.fields["worker"]) for s in requests}
+        senders = {(s.fields["worker"], s.worker) for s in requests}
+        return len(names) == len(dict(names)) and len(senders) == len(dict(senders))
+
+    @cached_property
+    def _crashes(self) -> list[Event]:
+        return [event for event in self.events if event.kind == "crash"]
+
+    def restarts_before(self, step: Step) -> int:
+        """Return how often a step's worker had been killed before it."""
+        return sum(e.node == step.worker and e.now / 1e6 < step.now for e in self._crashes)
 
     def messages(self, node: str, kind: str) -> list[tuple[float, Message]]:
         """Return the time and the message of a node's `send` or `deliver` events."""

@@ -157,9 +157,9 @@ def unreported_task(run: Evidence) -> Iterator[Mistake]:
         elif step.sends("get_task"):
             requests[step.worker] = step
             given = received.pop(step.worker, None)
-            if given and any(
-                c.node == step.worker and given.now <= c.now <= step.now for c in run.changes
-            ):
+            if not given or run.restarts_before(step) > run.restarts_before(given):
+                continue  # a restarted worker cannot report its interrupted task
+            if any(c.node == step.worker and given.now <= c.now <= step.now for c in run.changes):
                 sent = [m for now, m in run.messages(step.worker, "send") if now >= given.now]
                 instead = f" (it sent {describe(sent[0])})" * (sent[0].type in REPORTS)
                 sentence = f"{step.worker} ran {given.task}, and asked for another task"
