@@ -141,4 +141,4 @@ def test_the_banner_agrees_with_the_grader(session, tmp_path):
     typist.retype("self.key = name.lower()", "self.key = name  # unchanged")
     tab.run()
     assert tab.text("#finished p") == "✓ You finished the lab."
-    assert list(graded(tab, tmp_path / "fixed").values()) == [True] * 24
+    assert list(graded(tab, tmp_path / "fixed").values()) == [True] * 26
