@@ -99,10 +99,10 @@ def test_the_switch_works_without_storage_or_scripts(browser, address, has_scrip
 
 
 def test_a_rule_shows_some_clauses_and_counts_the_others(site):
-    handout = (GIVEN / "lock/README.md").read_text("utf-8")
+    handout = (GIVEN / "mapreduce/README.md").read_text("utf-8")
     clauses = {rule.label: [*rule.clauses] for rule in rules_in(handout)}
     titles = set()
-    for rule in site.pages["lock_lab"].select(".step-rule"):
+    for rule in site.pages["mapreduce_lab"].select(".step-rule"):
         found = [each.text.removesuffix(".") for each in rule.select("ul > li strong:first-child")]
         if expected := clauses[rule.summary.text.strip()]:
             assert sorted(found) == sorted(expected)
