@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+import json
 import os
 import re
 import shutil
@@ -202,6 +203,19 @@ def test_the_table_alone_counts_only_under_its_own_settings(before, after, cell)
     Path("course.toml").write_text(COURSE + after)
     assert marks()[0] == cell
     assert (cell or follow_advice()) == "100"
+
+
+def test_the_table_alone_still_counts_after_a_later_suite_has_moved_points() -> None:
+    upload(9)
+    graded()
+    shutil.rmtree("results/lock/students")
+    file = Path("results/lock/class.json")
+    table = json.loads(file.read_text())
+    tests = table["students"][0]["tests"]
+    moved = tests.pop()["max_points"]
+    tests[0] |= {key: tests[0][key] + moved for key in ("points", "max_points")}
+    file.write_text(json.dumps(table))
+    assert marks()[0] == "100"
 
 
 def test_a_change_never_shows_provisional_points_as_a_grade() -> None:

@@ -137,11 +137,11 @@ def test_result_of_an_older_suite_is_matched_by_test_name(
     summary, (ada, bob), _ = export(tmp_path, {"bob": result(Verdict.FAIL)})
     assert "test_gone" not in ada
     assert (ada.pop(SECOND), bob.pop(SECOND)) == ("?", str(WORTH[SECOND]))
-    assert {test: ada[test] for test in WORTH if test != SECOND} == {
-        test: bob[test] for test in WORTH if test != SECOND
-    }
-    assert int(ada["points"]) == int(bob["points"]) - WORTH[SECOND]
-    assert ada["max_points"] == bob["max_points"] == "100"
+    third = [*WORTH][2]
+    assert {test: ada[test] for test in WORTH if ada.get(test) != bob.get(test)} == {third: "1"}
+    assert int(ada["max_points"]) == 100 - WORTH[SECOND] - WORTH[third] + 1
+    assert int(ada["points"]) == int(ada["max_points"]) - WORTH[FIRST]
+    assert ada["undecided_points"] == "0"
     assert ada["trouble"].startswith(f"Graded before the suite had {SECOND}. Grade")
     assert (summary.undecided_students, bob["trouble"]) == (0, "")
 

@@ -113,6 +113,9 @@ def test_an_added_lab_keeps_its_edits_grades_and_penalty(
     before = [file.read_bytes() for file in edited]
     course.run("-m", "autograder", "add-lab", "lock")
     assert [file.read_bytes() for file in edited] == before
+    settings = course.folder / "course.toml"  # only one test is to count, so omit the newer ones
+    newer = "left_out = ['test_release_given_up', 'test_stores_are_independent', "
+    settings.write_text(settings.read_text("utf-8").replace("left_out = [", newer), "utf-8")
     course.steps(
         ["export", "--to=stored.csv"],
         ["autograde", "lock", "--student=ben", "--force"],

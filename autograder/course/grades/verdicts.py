@@ -17,6 +17,7 @@ from autograder.course.runner.cached_jobs import hash_inputs
 from autograder.course.runner.grade_one import build_partial_grade
 from autograder.course.runner.result_store import ResultStore, RunSettings
 from autograder.course.settings.course_toml import CourseSettings, apply_weights
+from autograder.grading.provenance import suite_version
 from autograder.sanitize import MAX_SENTENCE, line
 from autograder.verdict import TestVerdict
 
@@ -114,7 +115,7 @@ def read_points(
 ) -> dict[str, Points | None]:
     """Weigh the verdicts in an assignment's results. None stands for an unusable record.
 
-    With `migrate`, a verdict from an earlier suite is scored with the current suite's tests.
+    With `migrate`, a verdict from an earlier suite gets the current suite's list of tests.
     """
     if not (directory / "students").is_dir():
         return _read_table_only(directory, lab, settings)
@@ -137,5 +138,19 @@ def _read_table_only(
 ) -> dict[str, Points | None]:
     """Read `JSON_FILE`'s copy of the verdicts. It is already weighted, so other weights void it."""
     rows = read_rows(directory) if (directory / JSON_FILE).exists() else {}
-    weights = _hash_weights(apply_weights(settings, build_partial_grade(lab, {})).labs[0].tests)
-    return {name: row if row.weights in (None, weights) else None for name, row in rows.items()}
+    [current] = apply_weights(settings, build_partial_grade(lab, {})).labs
+    weights, own = _hash_weights(current.tests), settings.of(lab.name)
+
+    def is_usable(row: Points) -> bool:
+        if row.weights in (None, weights):
+            return True
+        if row.suite == suite_version() or row.max_points != current.max_points:
+            return False
+        # Another suite may have divided the same total differently.
+        return all(
+            test.name not in own.left_out
+            and own.weights.get(test.name, test.max_points) == test.max_points
+            for test in row.tests
+        )
+
+    return {name: row if is_usable(row) else None for name, row in rows.items()}
