@@ -2,7 +2,7 @@
 import { loadPasses, savedResults, savePasses, tally } from "../passes.js";
 import { stampOf } from "../stamps.js";
 import { RESULTS, saveRecord } from "../storage.js";
-import { isOptional, lab, required, scored } from "./lab.js";
+import { lab, required, scored } from "./lab.js";
 
 const results = savedResults(lab.lab);
 
@@ -48,9 +48,5 @@ export const inState = (names, progress, ...states) => names.filter((name) => st
 // Return the tests that a browser can run, and that have not passed with any code.
 export const unsolved = (names, progress) => inState(names, progress, "failed", "undecided", "untried", "unattempted");
 
-// Return whether a step is still to be done. A step without points only prepares the next one, so passing that one ends it too.
-export function isUnfinished(step, progress) {
-  const following = lab.steps[lab.steps.indexOf(step) + 1]?.tests ?? [];
-  const hasUnsolved = (names) => unsolved(names, progress).length > 0;
-  return hasUnsolved(scored(step.tests)) && (!isOptional(step) || hasUnsolved(required(following)));
-}
+// Return whether a step is still to be done. A step without points never is.
+export const isUnfinished = (step, progress) => unsolved(required(step.tests), progress).length > 0;
