@@ -28,7 +28,7 @@ from autograder.course.checkoff.sheet import Sheet
 from autograder.course.checkoff.store import SCORES_FILE, Record, SheetStore
 from autograder.course.checkoff.worker import Request
 from autograder.course.errors import CourseError
-from autograder.course.files import locked_directory
+from autograder.course.files import locked_directory, private_directory
 from autograder.course.settings.course_toml import CourseSettings, find_settings, included_tests
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submissions.students import collect_with_dependencies, list_students
@@ -131,7 +131,7 @@ def _practice(
         raise CourseError(f"{root} has no files of lab {lab.name}.")
     seed = secrets.randbelow(1_000_000) if seed is None else seed
     config = config.resolved()
-    folder.mkdir(parents=True, exist_ok=True)
+    private_directory(folder)
     _echo(f"Preparing a practice sheet for {lab.assignment} with --seed {seed}.")
     request = msgspec.structs.replace(request, seed=seed, sandbox=config.sandbox)
     sheet = make_sheet(submission, request, config)

@@ -30,6 +30,7 @@ from autograder.course.lms.report import IMPORTED, LEFT_OUT, QUESTION, Level
 from autograder.course.lms.roster import Person, folder_name, read_roster
 from autograder.course.lms.statuses import status_of
 from autograder.course.lms.whose_csv import Answers
+from autograder.course.privacy import protect_course
 from autograder.course.settings.course_toml import SettingsError, find_settings
 from autograder.course.settings.platform_times import moodle_date
 from autograder.course.spreadsheets.csv_table import TableError
@@ -110,6 +111,7 @@ def import_command(
             )
         if into not in batches_of(results, lab):
             arrivals.add(into)
+        protect_course(results, lab)
         arrivals = Arrivals(settings, assignment, results, [into])
         problems = list(_problems(arrivals, done.withdrawn))
         # Moodle has the times in its worksheet, for which `_problems` asks.

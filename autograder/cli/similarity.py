@@ -14,6 +14,7 @@ from autograder.cli.options import FOLDER
 from autograder.course.errors import CourseError
 from autograder.course.grades.final_grades import settings_of
 from autograder.course.lms.report import FILE_NAME, latest_uploads
+from autograder.course.privacy import protect_course
 from autograder.course.similarity.export import COPIES_FILE, Export, export
 from autograder.course.submissions.students import list_students
 from autograder.sanitize import line
@@ -42,6 +43,7 @@ def similarity_command(submitted: Path, name: str, results: Path, course: Path |
             raise CourseError(f"{submitted} is inside {directory}, which this command replaces.")
         uploads = latest_uploads(results / name / FILE_NAME, submitted)
         accounts = {student: upload.account for student, upload in uploads.items()}
+        protect_course(results, name)
         done = export(students, lab, directory, accounts)
     exported = counted(len(students) - len(done.without_code), "submission")
     messages = [f"Exported {exported} to {directory}.", *skipped, *_notes(done)]

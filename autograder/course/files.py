@@ -1,4 +1,4 @@
-"""Atomic writes, directory locks, bounded reads and digests of files."""
+"""Private files and directories, atomic writes, directory locks, bounded reads and digests."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import shutil
 import stat
 import tempfile
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, TextIO, TypeVar
 
@@ -37,11 +37,42 @@ def share(path: Path) -> None:
         path.chmod(status.st_mode | (_SHARED if path.is_dir() else stat.S_IRGRP | stat.S_IWGRP))
 
 
+def make_private(path: Path, has_group: bool = False) -> None:
+    """Close a file or directory to other accounts, except to a group that shares it.
+
+    A group shares it if `has_group` is set, or if it is a shared directory or in one.
+
+    A path that is not only the course's stays as it is: another account's, a device, a public
+    directory such as `/tmp`, or one that contains the working directory.
+    """
+    if os.name != "posix" or not (path.is_dir() or path.is_file()):
+        return
+    real = path.resolve()
+    status = real.stat()
+    is_general = status.st_mode & stat.S_ISVTX or Path.cwd().is_relative_to(real)
+    if is_general or status.st_uid != os.geteuid():
+        return
+    has_group = has_group or is_shared(real) or is_shared(real.parent)
+    if closed := status.st_mode & (stat.S_IRWXO if has_group else stat.S_IRWXO | stat.S_IRWXG):
+        real.chmod(status.st_mode & ~closed)
+
+
+def private_directory(directory: Path) -> None:
+    """Create a directory and its missing parents as private ones, or make an existing one private."""
+    for path in reversed([directory, *directory.parents]):
+        if not path.is_dir():
+            path.mkdir(0o700, exist_ok=True)
+            if is_shared(path.parent):
+                share(path)
+    make_private(directory)
+
+
 @contextmanager
 def locked_directory(folder: Path, command: str) -> Iterator[None]:
-    """Lock a directory against other runs of a command, and remove unfinished files from it."""
+    """Make a directory private, lock it against other runs, and remove unfinished files from it."""
     import fcntl  # not available on Windows, which cannot grade anyway
 
+    make_private(folder)
     with (folder / ".lock").open("wb") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -75,6 +106,23 @@ def atomic_write(file: Path) -> Iterator[TextIO]:
         flush(directory)
     finally:
         os.close(directory)
+
+
+def write_bytes(file: Path, data: bytes) -> None:
+    """Replace a file atomically with these contents."""
+    with atomic_write(file) as opened:
+        opened.buffer.write(data)
+
+
+def new_backup(file: Path) -> Path:
+    """Create an empty file under the first unused backup name."""
+    serial = 0
+    while True:
+        serial += 1
+        backup = file.with_name(f"{file.name}.{serial}.bak")
+        with suppress(FileExistsError):
+            backup.touch(exist_ok=False)
+            return backup
 
 
 def write_json(file: Path, value: object) -> None:

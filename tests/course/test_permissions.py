@@ -3,6 +3,10 @@
 import errno
 import io
 import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
 
 import pytest
 
@@ -13,9 +17,13 @@ from autograder.course.grades.ledger import read_ledger
 from autograder.course.grades.penalty_source import read_penalty_source
 from autograder.course.grades.verdicts import read_rows
 from autograder.course.runner.result_store import ResultStore, StoredStudent
+from autograder.course.settings.grading_config import probe_sandbox
 from autograder.course.submissions.receipts import read_receipt
+from tests.course.classes import SOLVED
 from tests.course.lms.imports import bring_in, pack
+from tests.course.nbgrader.courses import QUICK
 from tests.helpers import write_root
+from tests.prerequisites import NOT_APPLICABLE
 
 
 @pytest.mark.parametrize(("directory", "file"), [(0o775, 0o600), (0o2755, 0o600), (0o2775, 0o660)])
@@ -62,3 +70,20 @@ def test_import_names_a_permission_error(download, file, tmp_path, monkeypatch):
     monkeypatch.setattr(io, "open", guarded)
     output = bring_in(download, "--roster", "roster.csv").output
     assert "cannot be read: Permission denied" in " ".join(output.split())
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(os.getuid() != 0, reason="only root's nodes run as another user")
+@pytest.mark.parametrize("command", ["grade submitted/ada", "grade-class submitted"])
+def test_nodes_of_another_user_run_a_private_submission(command):
+    if not probe_sandbox(["uid"]):
+        pytest.skip(f"{NOT_APPLICABLE}: other accounts cannot read this installation")
+    with tempfile.TemporaryDirectory() as name:  # other accounts cannot enter pytest's
+        course = Path(name)
+        course.chmod(0o755)
+        write_root(course, {"course.toml": QUICK, "submitted/ada/lock/lock.py": SOLVED})
+        (course / "submitted").chmod(0o700)
+        options = "--lab", "lock", "--course", "course.toml", "--sandbox", "uid"
+        words = [sys.executable, "-m", "autograder", *command.split(), *options]
+        done = subprocess.run(words, cwd=course, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout

@@ -12,7 +12,7 @@ import msgspec
 from autograder.catalog import Lab
 from autograder.course.checkoff.pages import document, render_key, render_sheet
 from autograder.course.checkoff.sheet import Sheet
-from autograder.course.files import atomic_write, read_cached, write_json
+from autograder.course.files import atomic_write, private_directory, read_cached, write_json
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.spreadsheets.csv_table import TableError, read_tables
 from autograder.course.submissions.students import Student
@@ -39,8 +39,8 @@ class SheetStore:
 
     def __init__(self, folder: Path, lab: Lab) -> None:
         self.folder, self._lab = folder, lab
-        for name in ("records", *_PAGES):
-            (folder / name).mkdir(parents=True, exist_ok=True)
+        for name in ("", "records", *_PAGES):
+            private_directory(folder / name)
 
     def read(self, student: Student) -> Record | None:
         """Return a student's record, or None if it is missing or damaged."""

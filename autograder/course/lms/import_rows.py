@@ -10,7 +10,7 @@ import csv
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 
-from autograder.course.files import reading, writing_csv
+from autograder.course.files import private_directory, reading, writing_csv
 from autograder.course.spreadsheets.csv_table import TableError, read_table
 from autograder.course.submissions.batches import batches_of
 from autograder.course.submissions.import_log import log_directory
@@ -58,7 +58,7 @@ def _relative(row: Row, batch: Path) -> Row:
 
 
 def _write(file: Path, rows: Iterable[Row]) -> None:
-    file.parent.mkdir(parents=True, exist_ok=True)
+    private_directory(file.parent)
     with writing_csv(file) as sheet:
         sheet.writerows([HEADER, *(row.values() for row in rows)])
 

@@ -8,6 +8,7 @@ from datetime import datetime
 from pathlib import Path
 
 from autograder.catalog import Lab
+from autograder.course.files import private_directory
 from autograder.course.lms.download import Download, DownloadError
 from autograder.course.lms.findings_writer import FindingsWriter
 from autograder.course.lms.grouping import FEEDBACK, Skipped, group
@@ -93,6 +94,8 @@ def import_downloads(
     recorder = Recorder(lab, settings, people, report, due, findings.times)
     targets = {student: into / student / lab.assignment for student in sorted(assignment.attempts)}
     recorder.check(targets.values())
+    private_directory(into)
+    private_directory(results)
     writer = Writer(into, lab, results, recorder)
     withdrawn = list(_misassigned(report, submissions, assignment, answers))
     findings.begin(withdrawn)

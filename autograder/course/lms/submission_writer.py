@@ -48,7 +48,6 @@ class Writer:
     def write(self, student: str, attempts: Sequence[Submission]) -> list[Outcome]:
         """Write a student's latest attempt, plus the files of earlier attempts that it does not replace."""
         target = self.into / student / self.lab.assignment
-        self.into.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(prefix=".import-", dir=self.into) as scratch:
             new = Path(scratch, self.lab.assignment)
             new.mkdir()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import stat
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import suppress
@@ -200,6 +201,8 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
 
     def do_copy(self, src: str, dest: str) -> None:
         super().do_copy(src, dest)
+        # The copy has the mode of the upload, which the exchange opens to every account.
+        Path(dest).chmod(Path(dest).stat().st_mode & ~stat.S_IWOTH)
         self._copied.add(Path(dest))
 
     def _write_receipt(self, upload: Upload, directory: Path, lab: Lab, old: Receipt) -> None:

@@ -1,6 +1,10 @@
-"""Access for the other graders of a course that sets nbgrader's `groupshared`.
+"""Access to an nbgrader course: for its owner, and for the other graders if it sets `groupshared`.
 
-nbgrader shares only the directories of single submissions, and knows nothing of our records.
+nbgrader leaves grades and submissions readable to every account. It shares only the directories of
+single submissions with the group, and knows nothing of our records.
+
+Only the topmost directories become private. The files below them keep their modes, because the exchange
+copies a feedback page's mode along with it.
 """
 
 from __future__ import annotations
@@ -14,19 +18,24 @@ from pathlib import Path
 from nbgrader.coursedir import CourseDirectory
 
 from autograder.course.errors import CourseError
-from autograder.course.files import share
+from autograder.course.files import make_private, private_directory, share
 from autograder.course.nbgrader.jobs import RESULTS_DIR
 from autograder.course.settings.nbgrader_dates import DATABASE
+from autograder.own_labs import ADDED_DIR
 from autograder.text_files import replace_file
+
+_SQLITE = "sqlite:///"
 
 
 @contextmanager
 def group_access(course: CourseDirectory) -> Iterator[None]:
-    """Share a command's files if the course asks for it. Raises `CourseError` if access is denied."""
+    """Keep a command's files among the course's graders. Raises `CourseError` if access is denied."""
     mask = os.umask(0o077)  # the only way to read it
     os.umask(mask & ~stat.S_IRWXG if course.groupshared else mask)
     try:
+        _protect(course)
         yield
+        _protect(course)
     except PermissionError as error:
         raise CourseError(
             f"{error.filename}: {error.strerror}. Ask its owner for access."
@@ -36,6 +45,37 @@ def group_access(course: CourseDirectory) -> Iterator[None]:
         for path in _records(course) if course.groupshared else ():
             with suppress(FileNotFoundError, PermissionError):
                 share(path)
+
+
+def _protect(course: CourseDirectory) -> None:
+    for path in _confidential(course):
+        if course.groupshared and path.exists():
+            share(path.resolve())
+        make_private(path, has_group=course.groupshared)
+
+
+def _confidential(course: CourseDirectory) -> Iterator[Path]:
+    """Yield the paths with submissions, grades, feedback or hidden tests. Create the usual ones."""
+    root = Path(course.root)
+    outputs = course.submitted_directory, course.autograded_directory, course.feedback_directory
+    for step in outputs:
+        if course.directory_structure.startswith("{nbgrader_step}") and not (root / step).exists():
+            private_directory(root / step)
+        yield from _step_tops(course, step)
+    if not (root / course.source_directory / "node").is_dir():  # a clone's nodes import its labs/
+        yield from _step_tops(course, course.source_directory)
+    yield root / ADDED_DIR
+    yield from root.glob(f"{DATABASE}*")  # with the backups that an upgrade makes
+    if course.db_url.startswith(_SQLITE):
+        yield Path(course.db_url.removeprefix(_SQLITE))
+
+
+def _step_tops(course: CourseDirectory, step: str) -> Iterator[Path]:
+    """Yield a step's directories. `directory_structure` may put one inside each student's."""
+    above = course.directory_structure.partition("{nbgrader_step}")[0]
+    pattern = above.format(student_id="*", assignment_id="*")
+    yield Path(course.root, step)
+    yield from (parent / step for parent in (Path(course.root).glob(pattern) if pattern else ()))
 
 
 def _records(course: CourseDirectory) -> Iterator[Path]:

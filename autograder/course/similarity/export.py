@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from autograder.catalog import REPOSITORY, Lab
-from autograder.course.files import writing_csv
+from autograder.course.files import private_directory, writing_csv
 from autograder.course.similarity.copies import CopyFinder, Group
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.submissions.students import Student, collect_submission, file_name
@@ -52,10 +52,11 @@ def export(
 
     `accounts` has the platform account that uploaded each student's files, if it is known.
     """
+    private_directory(directory)
     for name in ("base", "submissions", "joined"):
         if (directory / name).exists():
             shutil.rmtree(directory / name)
-        (directory / name).mkdir(parents=True)
+        (directory / name).mkdir()
     _write({f: handout_text(f) for f in lab.files}, directory / "base", directory / "base.py")
     result, finder = Export(), CopyFinder()
 

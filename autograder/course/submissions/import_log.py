@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
-from autograder.course.files import read_json, write_json
+from autograder.course.files import private_directory, read_json, write_json
 from autograder.course.submissions.findings import Findings, Interval, Moment
 from autograder.course.submissions.receipts import read_receipt, write_receipt
 from autograder.course.submissions.students import is_real_directory
@@ -104,7 +104,7 @@ def write_log(batch: Path, lab: Lab, log: ImportLog) -> None:
             receipt = read_receipt(directory, lab)
             if receipt.findings != findings and is_real_directory(directory.parent):
                 write_receipt(directory, lab, replace(receipt, findings=findings))
-    log_directory(batch).mkdir(parents=True, exist_ok=True)
+    private_directory(log_directory(batch))
     write_json(log_directory(batch) / f"{lab.assignment}.json", log)
 
 
