@@ -28,7 +28,8 @@ def pages(directory):
 
 
 def test_exam_has_every_question_but_no_answer_or_seed(directory):
-    result = exam("--seed", "918273645", "--problems", str(len(entries())), "--title", "<b>Q&A</b>")
+    everything = "--with-fixed", "--problems", str(len(entries()))
+    result = exam("--seed", "918273645", *everything, "--title", "<b>Q&A</b>")
     assert result.exit_code == 0, result.output
     paper, key = pages(directory)
     for entry in entries():
@@ -40,6 +41,19 @@ def test_exam_has_every_question_but_no_answer_or_seed(directory):
     assert "918273645" not in paper
     assert re.findall(r"Version \w{4}\.", paper) == re.findall(r"Version \w{4}\.", key) != []
     assert "<h1>&lt;b&gt;Q&amp;A&lt;/b&gt;</h1>" in paper
+
+
+@pytest.mark.parametrize("arguments", [[], ["--topics", "raft,storage"], ["--generated-only"]])
+def test_a_plain_exam_has_no_answer_from_the_book(directory, arguments):
+    output = exam(*arguments).output
+    used = re.findall(r"problem (\S+)\. (?:Its|Generated)", pages(directory)[1])
+    assert used
+    assert set(used) <= set(GENERATORS)
+    assert ("storage" in output) == ("--topics" in arguments)
+
+
+def test_the_list_has_the_fixed_problems_too():
+    assert len(re.findall(r"^  \S", exam("--list").output, re.MULTILINE)) == len(entries())
 
 
 def test_a_seed_gives_the_same_variants_and_selection_everywhere():
@@ -95,7 +109,8 @@ def test_problems_are_spread_over_the_topics():
         (["--topics", "rafts"], "Did you mean raft?"),
         (["--skip", "zzz"], "The topics are why-distribute, rpc,"),
         (["--topics", ","], "names no topic"),
-        (["--topics", "storage", "--problems", "3"], "leave 2 problems, but the exam needs 3"),
+        (["--topics", "storage", "--with-fixed", "--problems", "3"], "2 problems, but the exam"),
+        (["--topics", "storage"], "--with-fixed adds 2 problems"),
         (["--topics", "storage", "--generated-only"], "leave 0 problems"),
         (["--topics", "raft", "--skip", "raft", "--list"], "leave 0 problems"),
         (["--problems", "0"], "--problems"),
