@@ -15,13 +15,15 @@ from autograder.cli.options import FOLDER
 from autograder.course.class_report.page import render_class_report
 from autograder.course.class_report.statistics import summarize
 from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write
+from autograder.course.files import atomic_write, private_directory
+from autograder.course.grades.edited_tables import require_no_edits
 from autograder.course.grades.final_grades import GRADE_CLASS, NBGRADER, current_grades, settings_of
 from autograder.course.grades.graded_class import GradedClass, open_graded_class
 from autograder.course.grades.term import Term
 from autograder.course.lms.feedback import CANVAS, MOODLE, NOT_ENROLLED, Report, pack
 from autograder.course.lms.report import FILE_NAME, latest_uploads
 from autograder.course.lms.roster import read_roster
+from autograder.course.privacy import protect_course
 from autograder.sanitize import MAX_SENTENCE, line
 
 NEEDS_ATTENTION = 3
@@ -65,6 +67,8 @@ def feedback_command(
             raise CourseError(f"{submitted} is not a directory.")
         graded = open_graded_class(name, results, source)
         term = graded.term(settings_of(name, results, course), submitted)
+        if graded.source == GRADE_CLASS:
+            require_no_edits(term)
         reports = list(_reports(graded, term, submitted))
         uploads = latest_uploads(results / name / FILE_NAME, submitted)
         empty = {name for name, each in term.points.items() if each and not each.has_files}
@@ -73,7 +77,8 @@ def feedback_command(
         )
         ungraded = sorted(uploads.keys() - {report.student for report in reports})
         reports += [Report(student, Path(), "has not been graded") for student in ungraded]
-        file.parent.mkdir(parents=True, exist_ok=True)
+        private_directory(file.parent)
+        protect_course(results, name)
         packed = pack(reports, read_roster(roster)[0], uploads, name, file)
     count = counted(len(packed.students), "report")
     echo(f"Packed {count} from {graded.source} into {file}.")
@@ -122,7 +127,7 @@ def class_report_command(name: str, results: Path, source: str | None, course: P
         term = graded.term(settings)
         held = {student: holds[0] for student in term.points if (holds := term.outdated(student))}
         statistics = summarize(graded, lab, settings, held)
-        file.parent.mkdir(parents=True, exist_ok=True)
+        private_directory(file.parent)
         with atomic_write(file) as page:
             page.write(render_class_report(statistics, lab))
     count = counted(len(statistics.scores), "submission")

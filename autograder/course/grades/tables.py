@@ -16,6 +16,7 @@ import msgspec
 from autograder.catalog import Lab
 from autograder.course.files import EMPTY_SUBMISSION_HASH, atomic_write
 from autograder.course.grades.arrivals import Arrivals
+from autograder.course.grades.edited_tables import keep_additions, require_no_edits
 from autograder.course.grades.grade_migration import newer_tests, update_to_current_suite
 from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.page_stamps import class_stamp
@@ -61,6 +62,7 @@ class ClassSummary:
     absent: list[str] = field(default_factory=list)  # students who submitted nothing
     kept: int = 0  # students from earlier runs who are also in the tables
     damaged: list[str] = field(default_factory=list)  # unreadable records from earlier runs
+    backups: list[Path] = field(default_factory=list)  # of tables with the instructor's additions
     ledger: Ledger | None = None  # the grades
     changes: list[str] = field(default_factory=list)  # since the tables were last written
     only_enrolled: int = 0  # students without a directory, who do not affect the exit code
@@ -96,19 +98,24 @@ class Tables:
     settings_file: str = ""  # recorded, so that later commands read the same file
 
     def write(self) -> ClassSummary:
-        """Write the tables and reports, and return the totals."""
+        """Write the tables and reports, and return the totals.
+
+        Raises:
+            EditedGrades: If that would erase an edited grade. Nothing is written then.
+        """
         folder, batches = self.store.folder, sorted({each.folder.parent for each in self.students})
         term = Term(
             Arrivals(self.settings, self.lab, folder.parent, batches), folder, is_grading=True
         )
         ledger = term.grades()
+        require_no_edits(term, ledger)
         ledger.settings, ledger.suite = self.settings_file, suite_version()
         summary = ClassSummary(ledger=ledger, changes=[*ledger.changes(term.reported).values()])
         header = header_row(included_tests(self.settings, self.lab))
         with (
             atomic_write(folder / CSV_FILE) as csv_file,
-            atomic_write(folder / JSON_FILE) as json_file,
             writing_workbook(folder / WORKBOOK) as add_row,
+            atomic_write(folder / JSON_FILE) as json_file,  # it is replaced first
         ):
             sheet = csv.writer(csv_file, quoting=csv.QUOTE_ALL)
             sheet.writerow(header)
@@ -143,6 +150,7 @@ class Tables:
                     is_empty = row.hand_in == EMPTY_SUBMISSION_HASH
                     summary.only_enrolled += is_empty and not student.folder.exists()
             json_file.write("\n]}\n")
+            summary.backups = _remove_spreadsheets(folder)
         ledger.save(term.arrivals.policy, folder)
         return summary
 
@@ -169,6 +177,17 @@ class Tables:
             note = f"Graded before the suite had {', '.join(newer)}. Grade this submission again."
             row = msgspec.structs.replace(row, trouble=f"{note}\n{row.trouble}".rstrip())
         return row, grade
+
+
+def _remove_spreadsheets(folder: Path) -> list[Path]:
+    """Remove the old tables, and return the backups of those with the instructor's additions.
+
+    If the process were killed, an old table beside the new JSON would look edited.
+    """
+    backups = list(keep_additions(folder))
+    for name in CSV_FILE, WORKBOOK:
+        (folder / name).unlink(missing_ok=True)
+    return backups
 
 
 def _write_page(

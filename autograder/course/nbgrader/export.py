@@ -16,11 +16,13 @@ from sqlalchemy.orm import ORMExecuteState, with_loader_criteria
 
 from autograder.catalog import LABS
 from autograder.course.errors import CourseError
+from autograder.course.files import make_private
 from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.policy import Statement
 from autograder.course.grades.review import review_rows
 from autograder.course.grades.term import Term
 from autograder.course.nbgrader.assignments import CHECK_PREFIX, course_settings, is_lab
+from autograder.course.nbgrader.edited_export import record_export, require_unedited
 from autograder.course.nbgrader.policy import open_term, refresh_policy
 from autograder.course.nbgrader.sharing import group_access
 
@@ -112,7 +114,14 @@ class ExportWithPolicy(_LabExport, CsvExportPlugin):  # type: ignore[misc]
                 log=Logger("draft", WARNING),
             ).export(gradebook)
             self.log.info("Exporting grades to %s", destination)
-            destination.write_text("".join(_with_score(row, texts) for row in draft))
+            text = "".join(_with_score(row, texts) for row in draft)
+        course = CourseDirectory(parent=self)
+        require_unedited(course, destination, text)
+        if not destination.exists():
+            destination.touch()
+        make_private(destination, course.groupshared)
+        destination.write_text(text)
+        record_export(course, destination, text, scores)
 
 
 class _OwnExport(_LabExport):
@@ -149,6 +158,8 @@ class _OwnExport(_LabExport):
             gradebook.db.expunge_all()
             event.listen(gradebook.db(), "do_orm_execute", hide)
         self.plugin.export(gradebook)
+        if self.plugin.to:
+            make_private(Path(self.plugin.to), CourseDirectory(parent=self).groupshared)
 
 
 def _review(term: Term, student: str, grade: Statement) -> Iterator[str]:

@@ -1,6 +1,7 @@
 """The text of a spreadsheet's cells: safe for writing, and normalized after reading."""
 
 import re
+import unicodedata
 
 from autograder.sanitize import line
 
@@ -10,6 +11,29 @@ _FORMULA_PREFIXES = ("=", "+", "-", "@", "|", "%", "\uff1d", "\uff0b", "\uff0d",
 _TIME = re.compile(
     r"(\d{1,4})([-./])(\d\d?)\2(\d{1,4})(?:,? (\d\d?)(:\d\d(?::\d\d)?) ?([AP]M)?)?", re.ASCII
 )
+_NUMBER = re.compile(r"[+-]?(?:\d+[.,]?\d*|[.,]\d+)(?:e[+-]?\d\d?)?", re.ASCII | re.IGNORECASE)
+_DATE = re.compile(r"\w+(?:[-./ ]+\w+){1,2}")
+
+
+def number_in(cell: str) -> float | None:
+    """Return the number in a cell, with either decimal sign, or None if it has none."""
+    text = unicodedata.normalize("NFKC", cell).removeprefix("'").strip()
+    return float(text.replace(",", ".")) if _NUMBER.fullmatch(text) else None
+
+
+def is_same_number(cell: str, written: str) -> bool:
+    """Return whether a cell still has the value that was written, in any spreadsheet's format.
+
+    Where the decimal sign is a comma, a spreadsheet reads 8.5 as a date, and saves it as `08. Mai`.
+    """
+    found, value = number_in(cell), number_in(written)
+    if value is None:
+        return cell == written
+    if found is not None:
+        return abs(found - value) < 1e-6
+    whole, _, month = written.partition(".")
+    is_date = 1 <= (number_in(month) or 0) <= 12 and _DATE.fullmatch(cell)
+    return bool(is_date) and whole in re.findall("0*([0-9]+)", cell)
 
 
 def escape_cell(text: str) -> str:
