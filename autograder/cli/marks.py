@@ -16,12 +16,14 @@ from autograder.cli.class_output import echo, echo_table, grouped, listed
 from autograder.cli.options import ASSIGNMENT, Number, directory_option
 from autograder.cli.runtime import InputError, input_errors
 from autograder.course.errors import CourseError
+from autograder.course.grades.edited_tables import require_no_edits
 from autograder.course.grades.final_grades import (
     GRADE_CLASS,
     NBGRADER,
     check_policy,
     final_grades,
     find_database,
+    open_term,
     settings_of,
 )
 from autograder.course.grades.policy import Policy
@@ -29,6 +31,8 @@ from autograder.course.lms.columns import parse_number
 from autograder.course.lms.gradebook import Change, Plan, plan, save
 from autograder.course.lms.report import FILE_NAME, files_without_owner, late_students
 from autograder.course.lms.roster import people_in
+from autograder.course.lms.upload import write_uploads
+from autograder.course.privacy import protect_course
 from autograder.course.settings.course_toml import SettingsError
 from autograder.course.spreadsheets.csv_table import Table, TableError, read_table
 from autograder.course.submissions.batches import batches_of
@@ -83,8 +87,9 @@ def marks_command(
     """Write a lab's grades into a gradebook, for upload to the platform that exported it.
 
     The command fills the empty cells of the lab's column, keeps a backup, and shows every zero,
-    penalty and adjustment for your review. If nbgrader has graded the lab, its manual points, extra
-    credit and late penalties are included.
+    penalty and adjustment for your review. It then names the file to upload, which has no other
+    grades. If nbgrader has graded the lab, its manual points, extra credit and late penalties are
+    included.
 
     Exit codes: 0 done, 2 nothing was written, 3 something needs your attention before the upload.
     """
@@ -92,6 +97,10 @@ def marks_command(
     with input_errors(CourseError, SettingsError, TableError, OSError):
         settings = settings_of(name, results, course, database)
         lab = assignment_named(name) or settings.assignment(name)  # which rejects the name
+        if source != NBGRADER:
+            require_no_edits(open_term(settings, name, results))
+        if not dry_run:
+            protect_course(results, name)
         table = read_table(file)
         people = people_in(table.rows).values()
         grades, origin = final_grades(lab, results, database, source, settings, people)
@@ -106,7 +115,10 @@ def marks_command(
     except TableError as error:
         raise InputError(line(f"{file}: {error}", MAX_EVIDENCE)) from None
     echo(origin)
-    _write_changes(planned, table, file, overwrite, dry_run)
+    changes = [c for c in planned.changes if not c.is_same and (overwrite or not c.replaces)]
+    filled = _write_changes(planned, changes, table, file, dry_run)
+    if not dry_run:
+        echo(*_prepare_upload(planned, changes, filled, file, results / name))
     _show_review(planned.changes)
     echo(*_notes(planned))
     if planned.column.maximum is None and out_of is None:
@@ -127,9 +139,13 @@ def marks_command(
         sys.exit(NEEDS_ATTENTION)
 
 
-def _write_changes(planned: Plan, table: Table, file: Path, overwrite: bool, dry_run: bool) -> None:
-    """Write the cells that change and list the replaced values, or list all changes in a dry run."""
-    changes = [c for c in planned.changes if not c.is_same and (overwrite or not c.replaces)]
+def _write_changes(
+    planned: Plan, changes: Sequence[Change], table: Table, file: Path, dry_run: bool
+) -> Table:
+    """Write the changes and list the replaced values, or list all changes in a dry run.
+
+    Returns the table as the file has it afterward.
+    """
     column = f"column {planned.column.title!r}, out of {planned.out_of:g}"
     if dry_run:
         echo(f"{counted(len(changes), 'cell')} would change in {column}.")
@@ -137,7 +153,8 @@ def _write_changes(planned: Plan, table: Table, file: Path, overwrite: bool, dry
     elif changes:
         values = {(change.row, planned.column.index): change.new for change in changes}
         with input_errors(writing=file):
-            backup = save(file, table.changed(values))
+            backup = save(file, data := table.changed(values))
+        table = replace(table, text=data.decode(table.encoding))
         echo(f"Wrote {counted(len(changes), 'grade')} to {file}, in {column}.")
         echo(f"The backup is {backup}.")
         echo(*listed("Replaced", [_described(change) for change in changes if change.replaces]))
@@ -145,6 +162,25 @@ def _write_changes(planned: Plan, table: Table, file: Path, overwrite: bool, dry
         echo(f"No cell changed in {column}.")
     if same := sum(change.is_same for change in planned.changes):
         echo(f"{counted(same, 'cell')} already had the right grade.")
+    return table
+
+
+def _prepare_upload(
+    planned: Plan, changes: Sequence[Change], filled: Table, gradebook: Path, directory: Path
+) -> Iterator[str]:
+    """Write the files to upload, and yield the sentences that name them."""
+    same, new = [c.row for c in planned.changes if c.is_same], [c.row for c in changes]
+    with input_errors(writing=directory):
+        uploads = write_uploads(gradebook, filled, planned.column, same, new, directory)
+    if uploads.new:
+        yield f"Upload {uploads.new}, which has only the new grades."
+        yield f"If you have not uploaded the others yet, upload {uploads.complete} instead."
+    elif uploads.complete and not new:
+        yield f"If you have not uploaded these grades yet, upload {uploads.complete}."
+    elif uploads.complete == gradebook:
+        yield f"Upload {gradebook}."
+    elif uploads.complete:
+        yield f"Upload {uploads.complete}, which has only these grades."
 
 
 def _show_review(changes: Sequence[Change]) -> None:

@@ -69,6 +69,11 @@ class Column:
     scale: Sequence[str] = ()
     problem: str = ""
 
+    @property
+    def is_only_grade(self) -> bool:
+        """Whether its title is just `Grade`, as in a worksheet for one assignment."""
+        return unaccented_name(self.title[:_MAX_TITLE].partition("(")[0]) in GRADE
+
 
 def find_column(
     rows: Rows, header: int, students: Collection[int], lab: Lab, requested: str
@@ -80,7 +85,7 @@ def find_column(
     titles = [title[:_MAX_TITLE] for title in rows[header]] if header >= 0 else []
     free = [n for n, title in enumerate(titles) if title and not kind_of(title)]
     others = [row for n, row in enumerate(rows) if n > header and n not in students]
-    maxima = next(filter(_is_maximum_row, others), [])
+    maxima = next(filter(is_maximum_row, others), [])
     totals = {n for n, cell in enumerate(maxima) if cell.startswith("(")}  # Canvas: `(read only)`
     graded = [n for n in free if n not in totals and not _NO_POINTS.search(titles[n])]
     names = {normalize_name(lab.name), normalize_name(lab.title)}
@@ -156,7 +161,8 @@ def _looks_graded(title: str) -> bool:
     return bool(_DECORATION.search(title) or re.search(r"\d", title))
 
 
-def _is_maximum_row(row: Sequence[str]) -> bool:
+def is_maximum_row(row: Sequence[str]) -> bool:
+    """Return whether a row that is no student's has the columns' maximum points."""
     labeled = any(unaccented_name(cell[:_MAX_TITLE]) in POINTS_POSSIBLE for cell in row)
     return labeled or any(re.fullmatch(r"\(\D+\)", cell) for cell in row)
 
@@ -169,7 +175,7 @@ def _with_maximum(
         return _with_stated(column, found[1])
     if at < len(maxima):
         return _with_stated(column, maxima[at])
-    if unaccented_name(titles[at].partition("(")[0]) not in GRADE:
+    if not column.is_only_grade:
         return column
     # A worksheet for one assignment repeats the maximum or the scale in every row.
     stated = _cells(students, at + 1)

@@ -1,13 +1,14 @@
 """Entry of grades into a gradebook that a platform exported. Only cells in the lab's column change.
 
-A platform treats an empty cell as a change and an unknown student as an error. So a cell without a new
-grade keeps its content, and no row is added.
+A cell without a new grade keeps its content. No row is added, because a platform treats an unknown
+student as an error. `upload.py` extracts the part to upload.
 """
 
 from __future__ import annotations
 
 import math
 import re
+import stat
 from collections import defaultdict
 from collections.abc import Sequence
 from contextlib import suppress
@@ -16,7 +17,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from autograder.catalog import Lab
-from autograder.course.files import atomic_write
+from autograder.course.files import new_backup, write_bytes
 from autograder.course.lms.columns import NUMBER, THOUSANDS, Column, find_column, parse_number
 from autograder.course.lms.roster import Person, header_of, people_in
 from autograder.course.lms.roster_matching import Roster
@@ -244,29 +245,21 @@ def _decimal_sign(rows: Rows) -> str:
 
 
 def save(file: Path, data: bytes) -> Path:
-    """Replace a file's content after copying it to a new backup, and return the backup's path."""
+    """Replace a file's content after copying it to a new backup, and return the backup's path.
+
+    Both files become private, except to a group that may edit the gradebook.
+    """
     real = file.resolve()
     old, mode = real.read_bytes(), real.stat().st_mode
-    backup = _new_backup(file)
+    backup = new_backup(file)
     try:
         for path, content in ((backup, old), (real, data)):
-            with atomic_write(path) as opened:
-                opened.buffer.write(content)
-            path.chmod(mode)
+            write_bytes(path, content)
+            if mode & stat.S_IWGRP:
+                path.chmod(mode & ~stat.S_IRWXO)
     except BaseException:
         with suppress(OSError):
             if real.read_bytes() == old:
                 backup.unlink()
         raise
     return backup
-
-
-def _new_backup(file: Path) -> Path:
-    """Create an empty file under the first unused backup name."""
-    serial = 0
-    while True:
-        serial += 1
-        backup = file.with_name(f"{file.name}.{serial}.bak")
-        with suppress(FileExistsError):
-            backup.touch(exist_ok=False)
-            return backup

@@ -112,9 +112,7 @@ def people_in(rows: Rows) -> dict[int, Person]:
     """Return the students in a table by row number. A student in two sections may have two rows."""
     at = header_of(rows)
     header = rows[at] if at >= 0 else []
-    kinds = kinds_of(header)
-    if "email" not in kinds.values():
-        kinds |= _email_column(rows[at + 1 :], kinds)
+    kinds = column_kinds(rows, at)
     if (column := time_column(header)) is not None:
         kinds[column] = "modified"
     labels = [unaccented_name(label[:_MAX_CELL]) for label in header]
@@ -268,6 +266,12 @@ def kinds_of(header: Sequence[str]) -> dict[int, str]:
     is_canvas = CANVAS & set(labels) or any(re.search(r"\bSIS\b", cell) for cell in header)
     other = {"student": "full"} if is_canvas else {"id": "sid"}
     return {n: other.get(labels[n], kind) for n, kind in kinds.items()}
+
+
+def column_kinds(rows: Rows, header: int) -> dict[int, str]:
+    """Return the kinds of a table's labeled columns, and of an unlabeled one with addresses."""
+    kinds = kinds_of(rows[header] if header >= 0 else [])
+    return kinds if "email" in kinds.values() else kinds | _email_column(rows[header + 1 :], kinds)
 
 
 def _email_column(rows: Rows, known: Mapping[int, str]) -> dict[int, str]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
@@ -76,6 +76,15 @@ class Table:
             parts.append(self._written(value, cell))
             end, widths[row] = cell.end, widths[row] + missing
         return "".join([*parts, self.text[end:]]).encode(self.encoding)
+
+    def excerpt(self, rows: Iterable[int], columns: Sequence[int]) -> bytes:
+        """Return the contents of a file with only these rows and columns, in the same format."""
+        parts = [_BYTE_ORDER_MARK] if self.text.startswith(_BYTE_ORDER_MARK) else []
+        newline = "\r\n" if "\r\n" in self.text else "\n"
+        for row in rows:
+            cells = {n: self.text[cell.begin : cell.end] for n, cell in enumerate(self.cells[row])}
+            parts += [self.separator.join(cells.get(n, "") for n in columns), newline]
+        return "".join(parts).encode(self.encoding)
 
     def _written(self, value: str, cell: Cell) -> str:
         """Quote a value if the cell was quoted before or the value requires it."""

@@ -194,11 +194,12 @@ def test_namesakes_do_not_get_each_others_grades(results: Path) -> None:
     assert "No cell changed" in mark("book.csv").output
 
 
-def test_the_gradebook_keeps_its_permissions() -> None:
+@pytest.mark.parametrize(("before", "after"), [(0o664, 0o660), (0o644, 0o600)])
+def test_a_filled_gradebook_is_private_unless_its_group_edits_it(before: int, after: int) -> None:
     Path("book.csv").write_text("Username,Lock\nzoneill,\n")
-    Path("book.csv").chmod(0o664)
+    Path("book.csv").chmod(before)
     mark("book.csv")
-    assert Path("book.csv").stat().st_mode & 0o777 == 0o664
+    assert [file.stat().st_mode & 0o777 for file in Path().glob("book.csv*")] == [after, after]
 
 
 def test_students_without_a_grade_are_listed() -> None:
