@@ -22,6 +22,7 @@ from autograder.course.grades.misplaced_work import (
     lost_batch,
     misdirected_uploads,
     shared_uploads,
+    unreadable_work,
 )
 from autograder.course.grades.policy import Hold
 from autograder.course.lms.download import Entry
@@ -57,7 +58,8 @@ class Doubts:
             holds += self._about_files(student, found)
             holds += shared_uploads(evidence, found)
             holds += lost_batch(evidence, found, self.course)
-            holds += empty_uploads(evidence, found) if loses_points else ()
+            if loses_points:
+                holds += [*empty_uploads(evidence, found), *unreadable_work(evidence, found)]
         elif seen and not loses_points:
             is_archived = not (self.course / seen.batch / student).is_dir()
             remedy = (

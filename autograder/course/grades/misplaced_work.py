@@ -1,4 +1,4 @@
-"""The holds for work that is empty, under another assignment or in a lost batch."""
+"""The holds for work that is empty, unreadable, under another assignment or in a lost batch."""
 
 from __future__ import annotations
 
@@ -84,6 +84,17 @@ def empty_uploads(evidence: Evidence, found: Located) -> Iterator[Hold]:
             if name in evidence.lab.files and not text.strip(b" \n\0"):
                 reason = f"{name} is empty, so the upload may have failed"
                 yield Hold(reason, "Restore the code, and enter submitted_at", ("empty_file", name))
+
+
+def unreadable_work(evidence: Evidence, found: Located) -> Iterator[Hold]:
+    """Yield a doubt if a file was graded as its stub, but its code may be in an unreadable file.
+
+    A submission without any readable code has its own hold.
+    """
+    submission = collect_own(found.directory, evidence.lab)
+    for name in submission.unreadable[:1] if submission.files else ():
+        reason = f"{name} cannot be read, and may have the code of a file that is still a stub"
+        yield Hold(reason, f"Put that code into {found.directory}", ("unreadable_file", name))
 
 
 def _other_assignments(evidence: Evidence, student: Path) -> Iterator[tuple[Path, Lab, Receipt]]:

@@ -80,6 +80,7 @@ class Candidates:
         scripts: The Python files that are exported notebooks.
         warnings: Messages for the student.
         answers: The written answers in the notebooks, by cell ID.
+        unreadable: The notebooks and lab files that could not be read.
     """
 
     files: dict[str, list[Candidate]] = field(default_factory=dict)
@@ -88,6 +89,7 @@ class Candidates:
     scripts: set[PathParts] = field(default_factory=set)
     warnings: list[str] = field(default_factory=list)
     answers: dict[str, str] = field(default_factory=dict)
+    unreadable: list[PathParts] = field(default_factory=list)
 
 
 def is_edited(source: Candidate | None, stub: bytes) -> bool:

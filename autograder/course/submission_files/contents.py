@@ -39,6 +39,7 @@ class Contents:
         self._directory = Directory(path, expected, excluded)
         self.files = [path for path in self._directory.files if "\\" not in path[-1]]
         self.warnings = self._directory.warnings
+        self.unreadable: list[PathParts] = []  # archives
         self._members: dict[PathParts, Member] = {}
         self._add(
             (),
@@ -74,6 +75,7 @@ class Contents:
                 self._add(path, list(list_members(data)))
             except ReadError as problem:
                 self.warnings.append(f"{format_path(path)} {problem}, so it was not opened.")
+                self.unreadable.append(path)
         return self.files[before:]
 
     def _add(self, archive: PathParts, members: Iterable[Member]) -> None:

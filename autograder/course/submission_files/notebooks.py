@@ -94,6 +94,7 @@ def _read_notebook(
         notebook = cells.parse(contents.read(path, MAX_NOTEBOOK_BYTES))
     except (ReadError, cells.InvalidNotebook) as problem:
         candidates.warnings.append(line(f"{place} {problem}; its cells were not read.", 300))
+        candidates.unreadable.append(path)
         return
     read_cells(
         notebook,

@@ -24,7 +24,6 @@ from autograder.course.submission_files.directory import (
     PathParts,
     ReadError,
     format_path,
-    format_paths,
 )
 from autograder.grading.file_names import (
     Affixes,
@@ -44,7 +43,11 @@ from autograder.grading.source_text import (
 from autograder.grading.validation import SIZE_LIMIT
 
 _MAX_CANDIDATES = 8  # for one file
-_IMPORT_LINE = re.compile(rb"^[ \t]*(?:from|import) .{1,200}", re.MULTILINE)
+_IMPORT = re.compile(
+    r"(?:(?:^|[;:])[ \t]{0,80}(?:from|import)\b|\b(?:import_module|__import__)(?=\())"
+    r"(?:\([^)]{0,1000}\)|\\\n|[^\n#(]){1,200}",
+    re.MULTILINE,
+)
 _MAX_ADDED_FILES = 30
 _MAX_GUESSES = 20  # unrecognized files that are searched for a definition
 
@@ -63,7 +66,7 @@ def find_named_files(folder: Contents, lab: Lab, found: Candidates) -> None:
                 _read_file(folder, rank, file, found)
 
 
-def _outside_clones(files: Sequence[PathParts], lab: str) -> list[PathParts]:
+def outside_clones(files: Sequence[PathParts], lab: str) -> list[PathParts]:
     """Drop the files in a clone of the course, except `labs/<lab>/`. A clone may contain solutions."""
     own = {path for path in files if path[-3:-1] == ("labs", lab)}
     roots = {path[:-3] for path in own}
@@ -84,7 +87,7 @@ def _ranked_paths(python: Sequence[PathParts], file: str, anywhere: bool) -> lis
     stem = base.removesuffix(".py")
     named = [path for path in python if stem in path[-1].lower() and match_name(path[-1], base)]
     ranks: list[Rank] = []
-    for path in _outside_clones(named, lab):
+    for path in outside_clones(named, lab):
         directory_lab = lab_named(path[-2]) if len(path) > 1 else None
         if directory_lab == lab or (directory_lab is None and anywhere):
             place = 2 if directory_lab is None else int(path[-3:-2] != ("labs",))
@@ -101,6 +104,7 @@ def _read_file(contents: Contents, rank: Rank, file: str, candidates: Candidates
         data = contents.read(path, SIZE_LIMIT)
     except ReadError as problem:
         candidates.warnings.append(f"{format_path(path)} {problem}, so it was not used.")
+        candidates.unreadable += [path] * (file in own_files())
         return
     text, notes = normalize(data)
     lab, base = file.split("/")
@@ -132,9 +136,8 @@ def find_added_files(
         if is_python(path[-1])
     ]
     named.sort(key=lambda item: item[0] != item[1][-1])  # files that were not renamed come first
-    unused = [path for name, path in named if not _read_added_file(folder, lab, path, name, found)]
-    if unused:
-        found.warnings.append(f"Not part of the lab, so not used: {format_paths(unused)}.")
+    for name, path in named:
+        _read_added_file(folder, lab, path, name, found)
 
 
 def find_imported_files(folder: Contents, lab: Lab, found: Candidates) -> None:
@@ -147,8 +150,7 @@ def find_imported_files(folder: Contents, lab: Lab, found: Candidates) -> None:
     for file in waiting:
         if (item := best_candidate(found.files, file, handout_text(file))) is None:
             continue
-        imports = b" ".join(_IMPORT_LINE.findall(item.text)).decode(errors="replace")
-        for name in dict.fromkeys(f"{word}.py" for word in re.findall(r"\w+", imports)):
+        for name in imported_names(item.text):
             path, added = (*item.rank.path[:-1], name), f"{file.partition('/')[0]}/{name}"
             is_new = added not in found.files and not given_file(added).is_file()
             if path in present and is_new and len(waiting) < len(own_files()) + _MAX_ADDED_FILES:
@@ -156,26 +158,27 @@ def find_imported_files(folder: Contents, lab: Lab, found: Candidates) -> None:
                 waiting += [added] * (added in found.files)
 
 
+def imported_names(text: bytes) -> list[str]:
+    """Return the name of a file for each word in the code's imports. The code need not be valid."""
+    imports = " ".join(_IMPORT.findall(text.decode(errors="replace")))
+    return list(dict.fromkeys(f"{word}.py" for word in re.findall(r"\w+", imports)))
+
+
 def _read_added_file(
     contents: Contents, lab: Lab, path: PathParts, name: str, candidates: Candidates
-) -> bool:
-    """Add a Python file next to the lab's files as a helper module, if it is one.
-
-    Return False if the student must be warned that the file was not used.
-    """
+) -> None:
+    """Add a Python file next to the lab's files as a helper module, if it is one."""
     file = f"{lab.name}/{name}"
     if file.lower() in lab.files:
-        return True  # another candidate for one of the lab's files
+        return  # another candidate for one of the lab's files
     if given_file(file).is_file():
         _warn_if_provided_file_edited(contents, path, file, candidates)
-        return True
+        return
     count = sum(
         other.startswith(f"{lab.name}/") and other not in lab.files for other in candidates.files
     )
     if PYTHON_FILE.fullmatch(name) and file not in candidates.files and count < _MAX_ADDED_FILES:
         _read_file(contents, rank_path(path, name, Affixes()), file, candidates)
-        return True
-    return any(match_name(name, own.split("/")[1]) for own in lab.files)
 
 
 def _warn_if_provided_file_edited(
@@ -234,7 +237,7 @@ def _unrecognized_paths(contents: Contents, lab: Lab) -> list[PathParts]:
     """Return the files that may contain the lab's code but do not have one of its file names."""
     return [
         path
-        for path in _outside_clones(contents.files, lab.name)
+        for path in outside_clones(contents.files, lab.name)
         if (is_python(path[-1]) or path[-1].lower().endswith(".txt") or "." not in path[-1])
         and (len(path) == 1 or lab_named(path[-2]) in (None, lab.name))
         and not any(match_name(path[-1], file.split("/")[1]) for file in lab.files)

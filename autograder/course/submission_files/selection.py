@@ -31,6 +31,7 @@ from autograder.course.submission_files.python_files import (
     find_imported_files,
     find_named_files,
 )
+from autograder.course.submission_files.unused_files import describe_unused
 from autograder.grading.file_names import (
     is_archive,
     is_notebook,
@@ -55,12 +56,14 @@ class Submission:
         files: Normalized contents by name, such as `kv/server.py`. These are the lab's files,
             helper modules next to them, and other labs' files that were in directories named after
             those labs. A missing lab file is replaced by its stub, so that the rest can be graded.
-            If all of the lab's files are missing, this is empty.
+            If all of the lab's files are missing, this is empty. So it is if they are all stubs and
+            another file is unreadable, because that file may have the student's work.
         warnings: Messages for the student about anything unusual and how it was handled.
         folder: The lab's directory. `write` creates it even without files, so that each test
             reports the missing file instead of a missing directory.
         answers: The text of the notebook cells that an instructor added for nbgrader, by ID.
         missing: The lab's files that were replaced by their stubs.
+        unreadable: The unreadable files that may have the code for a lab file that is still a stub.
     """
 
     files: dict[str, bytes]
@@ -68,6 +71,7 @@ class Submission:
     folder: str = field(default="", compare=False)
     answers: dict[str, str] = field(default_factory=dict, compare=False)
     missing: tuple[str, ...] = field(default=(), compare=False)
+    unreadable: tuple[str, ...] = field(default=(), compare=False)
 
 
 def collect(folder: Path, lab: Lab, excluded: Collection[str] = ()) -> Submission:
@@ -79,16 +83,28 @@ def collect(folder: Path, lab: Lab, excluded: Collection[str] = ()) -> Submissio
     contents = Contents(folder, [*expected, f"{lab.name}.ipynb", "labs", *LABS], excluded)
     candidates = _find_candidates(contents, lab)
     warnings: list[str] = []  # most important first
-    files: dict[str, bytes] = {}
+    sources: dict[str, Candidate] = {}
     for file in dict.fromkeys([*lab.files, *candidates.files, *candidates.cells]):
         chosen, messages = _choose(candidates, file)
         warnings += messages if file.startswith(f"{lab.name}/") else []
         if chosen is not None:
-            files[file] = chosen.text
+            sources[file] = chosen
+    files = {file: chosen.text for file, chosen in sources.items()}
+    has_files = any(file in files for file in lab.files)
+    warnings += describe_unused(contents, lab, candidates, sources) if has_files else ()
     warnings += [*_describe_origin(candidates, lab), *contents.warnings, *candidates.warnings]
-    complete = _fill_in_stubs(dict(files), contents, lab, warnings)
+    stubs = [file for file in lab.files if not is_edited(sources.get(file), handout_text(file))]
+    unreadable = [*candidates.unreadable, *contents.unreadable] if stubs else []
+    if has_files and unreadable and len(stubs) == len(lab.files):
+        warnings.insert(0, _explain_stubs(unreadable))
+        complete = {}
+    else:
+        complete = _fill_in_stubs(dict(files), contents, lab, warnings)
     missing = tuple(file for file in complete if file not in files)
-    return Submission(complete, _limit_warnings(warnings), lab.name, candidates.answers, missing)
+    names = tuple(map(format_path, unreadable))
+    return Submission(
+        complete, _limit_warnings(warnings), lab.name, candidates.answers, missing, names
+    )
 
 
 def _find_candidates(contents: Contents, lab: Lab) -> Candidates:
@@ -222,6 +238,13 @@ def _explain_empty_submission(files: list[PathParts], lab: Lab, is_refused: bool
         f"; and {len(paths) - _MAX_EXPLAINED_FILES:,} more" if paths[_MAX_EXPLAINED_FILES:] else ""
     )
     return f"Nothing could be graded: {reasons}{more}. {advice}"
+
+
+def _explain_stubs(unreadable: list[PathParts]) -> str:
+    return (
+        f"Nothing could be graded: {format_paths(unreadable)} could not be read, and the other "
+        "files have only the stubs. Submit your code again."
+    )
 
 
 def _relevant_files(files: list[PathParts], lab: Lab) -> Iterator[PathParts]:

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from autograder.catalog import Lab
 from autograder.course.submissions.students import is_real_directory, other_uploads
+from autograder.grading.file_names import is_notebook
 from autograder.sanitize import MAX_SENTENCE, line
 
 # Stored results are recognized by this prefix, so it must not change.
@@ -32,6 +33,7 @@ def describe_unreadable(student: Path, lab: Lab) -> str:
     names = (_find_files(lab_dir) if is_real_directory(lab_dir) else []) or _find_files(
         student, other_uploads(student, lab)
     )
+    names.sort(key=lambda name: not is_notebook(name))  # it may come with the handout's other files
     more = " and more" if len(names) > _MAX_NAMES else ""
     return (
         line(f"{UNREADABLE_PREFIX}{', '.join(names[:_MAX_NAMES])}{more}", MAX_SENTENCE)

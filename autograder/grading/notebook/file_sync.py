@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
@@ -36,6 +37,7 @@ class SavedNotebook:
     loaded: Collection[str] = ()  # the texts that were loaded from their files and not edited
     sources: dict[str, cells.WrittenFile] = field(default_factory=dict)  # of `texts`
     unlabeled: dict[str, str] = field(default_factory=dict)  # work in ordinary cells, by file
+    problem: str = ""  # why it is unreadable; this continues a sentence that starts with its name
 
     def is_stub(self, file: str, text: str) -> bool:
         """Return whether `text` is the notebook's stub for a file, or another version of that stub."""
@@ -58,12 +60,18 @@ class SavedNotebook:
 
 
 def read_saved_notebook(folder: Path, lab: Lab, name: str = "") -> SavedNotebook:
-    """Read a notebook in a directory, by default the lab's. The result is empty if it is unreadable."""
+    """Read a notebook in a directory, by default the lab's. An unreadable one has no cells."""
     path = folder / (name or f"{lab.name}.ipynb")
     try:
-        notebook = cells.parse(data := path.read_bytes())
-    except (OSError, cells.InvalidNotebook):
-        return SavedNotebook({}, {})
+        data = path.read_bytes()
+    except OSError as error:
+        return SavedNotebook({}, {}, path.name, problem=f"cannot be read ({error.strerror})")
+    try:
+        notebook = cells.parse(data)
+    except cells.InvalidNotebook as error:
+        is_conflict = re.search(rb"^<{7} ", data, re.MULTILINE)
+        problem = "has an unresolved merge conflict" if is_conflict else str(error)
+        return SavedNotebook({}, {}, path.name, problem=problem)
     texts: dict[str, str] = {}
     files, digest = cells.written_files(notebook, lab), hashlib.sha256(data).hexdigest()
     loaded = {written.text for written in files if written.is_loaded}
@@ -85,14 +93,15 @@ def saved_notebooks(folder: Path, lab: Lab) -> list[SavedNotebook]:
         affixes = match_name(name, own)
         return affixes is None, name != own, -affixes.copy if affixes else 0, name
 
-    names = [
-        path.name
-        for path in folder.glob("[!.]*.ipynb")
-        if not file_problem(folder.parent, f"{folder.name}/{path.name}", cells.MAX_NOTEBOOK_BYTES)
-        and lab_named(path.stem) in (None, lab.name)
-    ]
-    preferred = sorted(names, key=rank)[: cells.MAX_NOTEBOOKS]
-    return [read_saved_notebook(folder, lab, name) for name in preferred]
+    def read(name: str) -> SavedNotebook:
+        file = f"{folder.name}/{name}"
+        if problem := file_problem(folder.parent, file, cells.MAX_NOTEBOOK_BYTES):
+            return SavedNotebook({}, {}, name, problem=problem.removeprefix(f"{file} "))
+        return read_saved_notebook(folder, lab, name)
+
+    paths = folder.glob("[!.]*.ipynb")
+    names = [path.name for path in paths if lab_named(path.stem) in (None, lab.name)]
+    return [read(name) for name in sorted(names, key=rank)[: cells.MAX_NOTEBOOKS]]
 
 
 def counted_cells(folder: Path, lab: Lab) -> dict[str, str]:
@@ -118,12 +127,15 @@ def counted_files(root: Path) -> AbstractContextManager[Path]:
 
 
 def sync_warnings(folder: Path, lab: Lab, *, cells_count: bool = False) -> Iterator[str]:
-    """Yield one warning for each file whose cell holds work that has not reached the file.
+    """Yield a warning for each unreadable notebook, and each file that lacks the work in its cell.
 
     `cells_count` means that the tests run on `counted_files`, and not on the files as they are.
     """
     warnings: dict[str, str] = {}
     notebooks = saved_notebooks(folder, lab)
+    for saved in notebooks:
+        if saved.problem:
+            yield f"The code in {saved.name} is not tested, because that notebook {saved.problem}."
     edited = [saved.edited_cells() for saved in notebooks]
     has_copies = sum(map(bool, edited)) > 1
     for saved, texts in zip(notebooks, edited, strict=True):

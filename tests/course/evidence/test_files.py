@@ -2,6 +2,13 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
+import pytest
+
+from autograder.catalog import GIVEN, LABS
+from autograder.course.grades.arrivals import Arrivals
+from autograder.course.settings.course_toml import find_settings
 from tests.course.evidence.steps import (
     ALEE,
     BKIM,
@@ -14,8 +21,10 @@ from tests.course.evidence.steps import (
     collect,
     configure,
     grade,
+    marks,
     zipped,
 )
+from tests.course.term import write
 
 
 def test_an_older_clone_does_not_replace_a_newer_one_unnoticed():
@@ -55,3 +64,20 @@ def test_code_that_was_uploaded_for_another_lab_holds_a_zero():
     collect(zipped({attempt(9): GOOD}, 10), "storage")
     collect(zipped({attempt(9, student="bkim"): GOOD}, 10))
     assert grade() == HELD
+
+
+@pytest.mark.parametrize("has_stub", [False, True])
+def test_an_unreadable_notebook_is_held_with_or_without_the_stub(has_stub):
+    stub = {ALEE: (GIVEN / "lock/lock.py").read_text()} if has_stub else {}
+    collect(zipped({"leeanna_101_2_lock.ipynb": "<<<<<<< HEAD\n{", **stub}, 10))
+    assert grade() == HELD
+    assert "there is no readable code in lock.ipynb" in " ".join(marks().output.split())
+
+
+def test_an_unreadable_notebook_holds_a_grade_with_one_remaining_stub():
+    files = {"server.py": "x = 1", "clerk.py": (GIVEN / "kv/clerk.py").read_text(), "kv.ipynb": "{"}
+    write(Path("submitted/alee/kv"), files)
+    settings = find_settings(None, [Path()]).settings
+    doubts = Arrivals(settings, LABS["kv"], Path("results")).doubts
+    [hold] = doubts.of("alee", loses_points=True)
+    assert (hold.fact, doubts.of("alee")) == (("unreadable_file", "kv.ipynb"), [])

@@ -83,13 +83,31 @@ def test_a_cell_that_was_run_but_not_saved_is_not_reported(folder: Path) -> None
     assert len(list(file_sync.sync_warnings(folder, LAB))) == 1
 
 
-@pytest.mark.parametrize("content", [None, b"{", b'{"cells": []}'])
-def test_an_unreadable_notebook_causes_no_warnings(folder: Path, content: bytes | None) -> None:
+@pytest.mark.parametrize("content", [None, b'{"cells": []}'])
+def test_a_missing_or_empty_notebook_causes_no_warnings(
+    folder: Path, content: bytes | None
+) -> None:
     (folder / "lock.ipynb").unlink()
     if content is not None:
         (folder / "lock.ipynb").write_bytes(content)
     (folder / "lock.py").write_text(MINE)
     assert list(file_sync.sync_warnings(folder, LAB)) == []
+
+
+@pytest.mark.parametrize(
+    ("content", "size", "cause"),
+    [
+        (b"{", 1, "is not a valid notebook"),
+        (b'{"cells": [\n<<<<<<< HEAD\n', 30, "has an unresolved merge conflict"),
+        (b"{}", 48 << 20, "has 50,331,648 bytes"),
+    ],
+)
+def test_an_unreadable_notebook_is_named_with_the_cause(folder, content, size, cause):
+    (folder / "lock.ipynb").write_bytes(content)
+    os.truncate(folder / "lock.ipynb", size)
+    [warning] = file_sync.sync_warnings(folder, LAB, cells_count=True)
+    assert "lock.ipynb" in warning
+    assert cause in warning
 
 
 def test_a_fix_that_was_saved_but_not_run_is_reported_once(folder):
