@@ -66,7 +66,7 @@ def find_named_files(folder: Contents, lab: Lab, found: Candidates) -> None:
                 _read_file(folder, rank, file, found)
 
 
-def outside_clones(files: Sequence[PathParts], lab: str) -> list[PathParts]:
+def _outside_clones(files: Sequence[PathParts], lab: str) -> list[PathParts]:
     """Drop the files in a clone of the course, except `labs/<lab>/`. A clone may contain solutions."""
     own = {path for path in files if path[-3:-1] == ("labs", lab)}
     roots = {path[:-3] for path in own}
@@ -87,7 +87,7 @@ def _ranked_paths(python: Sequence[PathParts], file: str, anywhere: bool) -> lis
     stem = base.removesuffix(".py")
     named = [path for path in python if stem in path[-1].lower() and match_name(path[-1], base)]
     ranks: list[Rank] = []
-    for path in outside_clones(named, lab):
+    for path in _outside_clones(named, lab):
         directory_lab = lab_named(path[-2]) if len(path) > 1 else None
         if directory_lab == lab or (directory_lab is None and anywhere):
             place = 2 if directory_lab is None else int(path[-3:-2] != ("labs",))
@@ -237,7 +237,7 @@ def _unrecognized_paths(contents: Contents, lab: Lab) -> list[PathParts]:
     """Return the files that may contain the lab's code but do not have one of its file names."""
     return [
         path
-        for path in outside_clones(contents.files, lab.name)
+        for path in _outside_clones(contents.files, lab.name)
         if (is_python(path[-1]) or path[-1].lower().endswith(".txt") or "." not in path[-1])
         and (len(path) == 1 or lab_named(path[-2]) in (None, lab.name))
         and not any(match_name(path[-1], file.split("/")[1]) for file in lab.files)

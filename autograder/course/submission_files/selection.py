@@ -31,7 +31,7 @@ from autograder.course.submission_files.python_files import (
     find_imported_files,
     find_named_files,
 )
-from autograder.course.submission_files.unused_files import describe_unused
+from autograder.course.submission_files.unused_files import describe_unused, without_course_files
 from autograder.grading.file_names import (
     is_archive,
     is_notebook,
@@ -94,7 +94,8 @@ def collect(folder: Path, lab: Lab, excluded: Collection[str] = ()) -> Submissio
     warnings += describe_unused(contents, lab, candidates, sources) if has_files else ()
     warnings += [*_describe_origin(candidates, lab), *contents.warnings, *candidates.warnings]
     stubs = [file for file in lab.files if not is_edited(sources.get(file), handout_text(file))]
-    unreadable = [*candidates.unreadable, *contents.unreadable] if stubs else []
+    unread = [*candidates.unreadable, *contents.unreadable] if stubs else []
+    unreadable = without_course_files(unread, contents, lab)
     if has_files and unreadable and len(stubs) == len(lab.files):
         warnings.insert(0, _explain_stubs(unreadable))
         complete = {}

@@ -5,20 +5,40 @@ One of them may be the version that the student meant to submit, so the report n
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 
 from autograder.catalog import LABS, Lab, given_file
 from autograder.course.submission_files.candidates import Candidate, Candidates
 from autograder.course.submission_files.contents import Contents
 from autograder.course.submission_files.directory import PathParts, ReadError, format_paths
-from autograder.course.submission_files.python_files import imported_names, outside_clones
+from autograder.course.submission_files.python_files import imported_names
 from autograder.grading.file_names import is_python, lab_named, original_name
 from autograder.grading.fingerprints import is_handout_version
 from autograder.grading.source_text import normalize
 from autograder.grading.validation import SIZE_LIMIT
 
 _MAX_READ = 40  # files; the rest are named without a look at their contents
+# The directories of a clone or a handout in which a student does not work.
+_COURSE_DIRECTORIES = frozenset({"autograder", "book", "docs", "solutions", "tests"})
+_TOOLING = frozenset(
+    {
+        "__init__.py",
+        "_compat.py",
+        "nbgrader_config.py",
+        "pytest_distributed_systems_course.py",
+        "setup.py",
+    }
+)
+
+
+def without_course_files(
+    paths: Iterable[PathParts], contents: Contents, lab: Lab
+) -> list[PathParts]:
+    """Drop the paths in the course's own directories, if a whole clone or handout was submitted."""
+    roots = {path[:-3] for path in contents.files if path[-3:-1] == ("labs", lab.name)}
+    directories = {(*root, name) for root in roots for name in _COURSE_DIRECTORIES}
+    return [path for path in paths if directories.isdisjoint(path[:n] for n in range(len(path)))]
 
 
 def describe_unused(
@@ -34,7 +54,7 @@ def describe_unused(
     owners = {"", *(each.rank.owner for each in versions)}
     paths = [
         path
-        for path in outside_clones(contents.files, lab.name)
+        for path in without_course_files(contents.files, contents, lab)
         if is_python(path[-1]) and path not in known and not _is_handed_out(path, lab, owners)
     ]
     texts = {chosen[file].text.strip() for file in used}
@@ -53,9 +73,9 @@ def _used_files(lab: Lab, chosen: Mapping[str, Candidate]) -> list[str]:
 
 
 def _is_handed_out(path: PathParts, lab: Lab, owners: set[str]) -> bool:
-    """Return whether a file marks a package, is provided, or belongs to the library or another lab."""
+    """Return whether a file configures a tool, is provided, or belongs to the library or another lab."""
     places = [name if name == "node" else lab_named(name) for name in path[:-1]]
-    if path[-1] == "__init__.py" or (lab.name not in places and {"node", *LABS} & {*places}):
+    if path[-1] in _TOOLING or (lab.name not in places and {"node", *LABS} & {*places}):
         return True
     names = {original_name(path[-1], owner) for owner in owners}
     provided = (f"{lab.name}/{name}" for name in names)

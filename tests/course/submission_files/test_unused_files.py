@@ -46,9 +46,16 @@ def test_a_helper_of_an_unused_file_is_unused(tmp_path):
 @pytest.mark.parametrize("top", ["", "labs/"])
 def test_the_handouts_files_are_not_named(tmp_path, top):
     handout = {f"{top}{path.relative_to(GIVEN)}": path.read_text() for path in GIVEN.rglob("*.py")}
-    handout.pop("_compat.py", None)
     solved = {f"{top}kv/{name}": text for name, text in SOLVED.items()}
     assert collected(tmp_path, handout | solved).warnings == []
+
+
+def test_only_the_students_files_in_a_clone_matter(tmp_path):
+    course = {"setup.py": "x", "autograder/cli.py": "x", "book/runtime/kv.json": "{}"}
+    stubs = {f"labs/kv/{name}": text for name, text in STUBS.items()}
+    submission = collected(tmp_path, course | stubs | {"drafts/clerk_v2.py": "x"})
+    assert (len(submission.files), submission.unreadable) == (2, ())
+    assert submission.warnings[0].endswith("not used: drafts/clerk_v2.py.")
 
 
 @pytest.mark.parametrize("name", ["kv.ipynb", "work.zip"])
