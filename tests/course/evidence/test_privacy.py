@@ -2,10 +2,13 @@
 
 import os
 import stat
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
+from autograder.catalog import LABS
+from autograder.course.privacy import prepare_results
 from tests.course.evidence.steps import ALEE, BKIM, FLAWED, GOOD, collect, grade, run, zipped
 from tests.course.file_modes import open_to
 from tests.course.term import write
@@ -71,3 +74,9 @@ def test_a_directory_with_other_uses_keeps_its_mode():
     run("exam --output papers")
     assert [Path(each).stat().st_mode for each in (".", "submitted", "papers")] == modes
     assert open_to(Path("papers"), stat.S_IRWXO) == {"syllabus.txt"}
+
+
+def test_grading_closes_the_hidden_tests(tmp_path):
+    (hidden := tmp_path / "hidden").mkdir()
+    prepare_results(Path("results"), replace(LABS["lock"], hidden_tests=str(hidden)))
+    assert stat.S_IMODE(hidden.stat().st_mode) == 0o700
