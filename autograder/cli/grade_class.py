@@ -28,10 +28,12 @@ from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.course.errors import CourseError
 from autograder.course.files import is_shared, portable_path
 from autograder.course.grades.arrivals import Arrivals
+from autograder.course.grades.edited_tables import EditedGrades
 from autograder.course.grades.final_grades import adjusted_students, open_term
 from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.tables import Tables
+from autograder.course.privacy import prepare_results
 from autograder.course.runner.batch import Grader, grade_all
 from autograder.course.runner.dask_workers import MAX_IN_FLIGHT, connect_to_workers
 from autograder.course.runner.grade_one import grade_files
@@ -129,7 +131,7 @@ def grade_class_command(
         print_lines(console, [source])
         config = class_secret(config, home, submitted, lambda text: print_lines(console, [text]))
         with _open_grader(scheduler, config) as (config, grade, default_parallelism):
-            store, jobs = ResultStore(results / name), jobs or default_parallelism
+            store, jobs = ResultStore(prepare_results(results, lab)), jobs or default_parallelism
             print_lines(console, [*security_warnings(config), *skipped], "yellow")
             recorded = portable_path(file, results.parent) if file.exists() else ""
             with store.locked():
@@ -193,6 +195,8 @@ def reporting_errors() -> Iterator[None]:
     """Convert expected errors into one-line messages with the right exit code."""
     try:
         yield
+    except EditedGrades as error:
+        raise InputError(str(error)) from None
     except (CourseError, SettingsError) as error:
         raise InputError(line(str(error), MAX_SENTENCE)) from None
     except OSError as error:

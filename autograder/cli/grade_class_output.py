@@ -143,8 +143,10 @@ def _describe_grades(ledger: Ledger, config: GradingConfig) -> Iterator[str]:
 
 
 def _describe_other_records(summary: ClassSummary) -> Iterator[str]:
-    """Yield notes about stored records of students who were not part of this run."""
+    """Yield notes about stored records of students outside this run, and about replaced tables."""
     if summary.kept:
         yield f"{CSV_FILE} also has {counted(summary.kept, 'student')} from earlier runs."
+    for backup in summary.backups:
+        yield f"The columns or sheets that you added are now only in {backup}."
     for file in summary.damaged:
         yield f"{file} cannot be read, so it is missing from {CSV_FILE}."
