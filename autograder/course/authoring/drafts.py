@@ -18,12 +18,14 @@ from autograder.course.authoring.notebook import build_notebook
 from autograder.course.authoring.source import HANDOUT, Source, check_name, read_source
 from autograder.course.authoring.targets import Target
 from autograder.course.distribution.update import LAB_MANIFEST
+from autograder.course.files import make_private, private_directory
 from autograder.course.settings.lab_origin import LabOrigin, describe_source, find_source
 from autograder.course.settings.suites import check_own_lab
 from autograder.grading.fingerprints import fingerprint
 from autograder.grading.instructor_tests import check_imports
 from autograder.own_labs import (
     ADDED_DIR,
+    HIDDEN_DIR,
     LAB_FILE,
     ORIGIN_FILE,
     LabRecord,
@@ -101,7 +103,8 @@ def _check_places(source: Path, added: Path, copy: Path) -> None:
 def install(draft: Draft, course: Path) -> None:
     """Replace a course's added lab as a whole, so that grading never sees half of a version."""
     added = course / ADDED_DIR / draft.lab.name
-    added.parent.mkdir(exist_ok=True)
+    private_directory(added.parent)
+    make_private(draft.directory / HIDDEN_DIR)
     with tempfile.TemporaryDirectory(prefix=".new-", dir=added.parent) as directory:
         new = shutil.copytree(draft.lab.given_dir, Path(directory, "new"))
         (new / ORIGIN_FILE).write_bytes(msgspec.json.encode(draft.origin) + b"\n")

@@ -14,6 +14,7 @@ from typing import NamedTuple
 from autograder.catalog import BUILT_IN, LabError
 from autograder.course.distribution.added_files import unnamed_files
 from autograder.course.distribution.new_directory import is_unused, write_new_directory
+from autograder.course.files import make_private
 from autograder.course.stubs import stub_source
 from autograder.grading.handout_rules import HINTS_FILE
 from autograder.own_labs import HIDDEN_DIR, LAB_FILE
@@ -52,6 +53,7 @@ def create_source(directory: Path) -> list[Path]:
     if not is_unused(directory, files):
         raise LabError(f"{directory} is not empty. Choose another name.")
     write_new_directory(directory, files)
+    make_private(directory / HIDDEN_DIR)
     return [directory / file for file in files]
 
 

@@ -26,6 +26,7 @@ from autograder.course.nbgrader.assignments import (
 )
 from autograder.course.nbgrader.paths import step_directory
 from autograder.course.nbgrader.sharing import group_access, take_ownership
+from autograder.course.privacy import protect_hidden_tests
 from autograder.course.settings.course_toml import CourseSettings, SettingsError
 from autograder.course.stubs import StubsError
 from autograder.course.stubs.guidance import Guidance, installed_guidance, read_edition, rewrite_in
@@ -153,6 +154,7 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
         if is_lab(self.coursedir, name):
             self.settings = course_settings(self.coursedir)
             self.lab = self.find_lab()
+            protect_hidden_tests(self.lab)
             self._guidance = _guidance_for(self.settings)
             with group_access(self.coursedir), self.hiding_messages(*_ROUTINE_MESSAGES):
                 self.start_lab()
