@@ -43,7 +43,9 @@ class SuiteSession:
             )
         self.root, self._cleanup = Path(os.path.abspath(root)), ExitStack()
         self.settings = Settings(
-            self._cleanup.enter_context(overlay(self.root, unsupplied_files(self.root))),
+            self._cleanup.enter_context(
+                overlay(self.root, unsupplied_files(self.root), is_for_nodes=True)
+            ),
             GIVEN,
             option.host,
             option.clock or CLOCKS[option.host][0],
