@@ -84,7 +84,7 @@ def keep_additions(directory: Path) -> Iterator[Path]:
     """Copy each table to which someone has added a column or a sheet, and yield the copies."""
     with suppress(CourseError, TableError):  # there is no original, or the table has no grades
         tests = {test.name for row in read_rows(directory).values() for test in row.tests}
-        ours = set(map(column_name, header_row(sorted(tests), has_policy=True)))
+        ours = set(map(column_name, header_row(sorted(tests))))
         for file in _spreadsheets(directory):
             labels = {label for row in _read_table(file) for label, cell in row.items() if cell}
             if labels - ours or sum(bool(rows) for _, rows in read_tables(file)) > 1:
