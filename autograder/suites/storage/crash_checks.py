@@ -53,10 +53,11 @@ async def power_lost_while_it_opens(store: CrashStore, random: Random) -> None:
         for before in [point.disk, *power_failures(point.disk, random, 2)]:
             with record_steps(store.simulated) as steps:
                 await checker.check(before, point, "the node crashed")
+            second = point._replace(calls=point.calls + store.last_call())
             for disk, when in steps:
                 [again] = power_failures(disk, random, 1)
                 await checker.check_power_loss(
-                    again, point, f"the power failed {when} in the recovery from a crash"
+                    again, second, f"the power failed {when} in the recovery from a crash"
                 )
 
 
@@ -74,7 +75,8 @@ async def reads_are_durable(store: CrashStore, random: Random) -> None:
                 raise req.DURABLE_READ.broken(
                     f"the process was killed {point.when}, and the storage was reopened and read; "
                     "after a power failure it "
-                    f"{describe_difference(recovered, read)}"
+                    f"{describe_difference(recovered, read)}",
+                    point.calls,
                 )
 
 

@@ -61,11 +61,11 @@ class CrashStore(Store, Protocol):
     def announce_crash(self, how: str) -> None:
         """Describe a simulated crash in advance, in case the recovery ends the storage's process."""
 
-    def record_crash(self, at: int, how: str, put: int) -> Sequence[Operation]:
-        """Record the simulated crash that made a check fail, and return the operations involved.
+    def record_crash(self, at: int, how: str) -> None:
+        """Record the simulated crash that made a check fail. It happened at time `at`."""
 
-        The crash happened at time `at`, in or after put number `put`. `how` describes it.
-        """
+    def last_call(self) -> tuple[Operation, ...]:
+        """Return the most recent call as a failure's evidence, if the store records its calls."""
 
     async def recover(self) -> Entries:
         """Reopen the storage, as after a kill, and return its entries."""
@@ -86,7 +86,7 @@ class CrashPoint(NamedTuple):
     done: int
     when: str
     at: int  # microseconds
-    put: int  # the number of the current or most recent put
+    calls: tuple[Operation, ...]  # the call in or after which it crashed, if that is recorded
 
 
 def random_puts(random: Random, number: int) -> list[Put]:
@@ -114,22 +114,23 @@ async def record_crash_points(store: CrashStore, puts: Sequence[Put]) -> list[Cr
     with record_steps(disk) as steps:
         await store.open()
     crash_points = [
-        CrashPoint(copy, 0, f"{when} in the first __init__", store.now, 1) for copy, when in steps
+        CrashPoint(copy, 0, f"{when} in the first __init__", store.now, store.last_call())
+        for copy, when in steps
     ]
     with record_steps(disk) as steps:
         for key, value, version in puts:
             at = store.now
             await put(store, key, value, version)
             # The disk performs a whole step's operations at once, so their times are known only now.
-            times = iter(store.disk_times(at))
+            times, calls = iter(store.disk_times(at)), store.last_call()
             for copy, when in steps:
                 at = at if when.is_halfway else next(times, at)
-                crash_points.append(
-                    CrashPoint(copy, done, f"{when} in put {done + 1}", at, done + 1)
-                )
+                crash_points.append(CrashPoint(copy, done, f"{when} in put {done + 1}", at, calls))
             steps.clear()
             done += 1
-            crash_points.append(CrashPoint(disk.copy(), done, f"after put {done}", store.now, done))
+            crash_points.append(
+                CrashPoint(disk.copy(), done, f"after put {done}", store.now, calls)
+            )
     return crash_points
 
 
@@ -242,18 +243,18 @@ class RecoveryChecker:
         try:
             recovered = await self._store.recover()
         except RPCError as error:
-            evidence = self._store.record_crash(point.at, crash, point.put)
+            self._store.record_crash(point.at, crash)
             raise unexpected(error, "recover").broken(
                 f"when {crash}, the storage failed to open: {error}{_at_risk(disk, point)}",
-                evidence,
+                point.calls + self._store.last_call(),
             ) from None
         if recovered not in (allowed := self._states[point.done : point.done + 2]):
             is_miscounted = any(has_inflated_version(recovered, state) for state in allowed)
             requirement = req.STORED_ENTRIES if is_miscounted else req.CRASH_SAFE
-            evidence = self._store.record_crash(point.at, crash, point.put)
+            self._store.record_crash(point.at, crash)
             raise requirement.broken(
                 f"when {crash}, {self._describe_loss(recovered, point.done)}{_at_risk(disk, point)}",
-                evidence,
+                point.calls + self._store.last_call(),
             )
         return recovered
 

@@ -68,9 +68,12 @@ class OnSimulatedDisk(LocalStorage):
     def announce_crash(self, how: str) -> None:
         """Do nothing, because there is no report."""
 
-    def record_crash(self, at: int, how: str, put: int) -> list[Operation]:
-        """Return no evidence, because there is no history or diagram."""
-        return []
+    def record_crash(self, at: int, how: str) -> None:
+        """Do nothing, because there is no diagram."""
+
+    def last_call(self) -> tuple[Operation, ...]:
+        """Return no evidence, because there is no history."""
+        return ()
 
     async def recover(self) -> dict[str, Entry]:
         """Reopen the storage, as after a kill, and return its entries."""

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 import msgspec
 
+from autograder.checkers import Operation
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.suites.storage import requirements as req
 from autograder.suites.storage.conformance import Entry, describe_difference, short
@@ -57,12 +58,20 @@ def disk_with(content: bytes) -> SimulatedDisk:
     return disk
 
 
-def check_complete(content: bytes, states: Iterable[Mapping[str, Entry]], when: str = "") -> None:
-    """Check that a file holds one of these states, in any layout. `when` starts the message."""
+def check_complete(
+    content: bytes,
+    states: Iterable[Mapping[str, Entry]],
+    when: str = "",
+    calls: Iterable[Operation] = (),
+) -> None:
+    """Check that a file holds one of these states, in any layout.
+
+    `when` starts the message, and `calls` are the calls that it refers to.
+    """
     problems = [problem_with(content, state, any_layout=True) for state in states]
     if all(problems):
         requirement = req.FORMAT if _has_other_format(content) else req.COMPLETE_FILE
-        raise requirement.broken(f"{when}{FILE} {problems[0]}")
+        raise requirement.broken(f"{when}{FILE} {problems[0]}", calls)
 
 
 class _FileEntry(msgspec.Struct, forbid_unknown_fields=True):

@@ -86,6 +86,7 @@ async def test_failing(cluster: Cluster) -> None:
         disk.become(SimulatedDisk())
         await store.open()
         await store.put("k", "one", 0)
+        first_put = store.last_call()
         context = f"with a disk on which {' and '.join(map(repr, failing))} operations fail"
         set_fault(cluster, f"the disk fails at {' and '.join(map(repr, failing))} in a put")
         error = await put_on_failing_disk(store, failing, once=n >= len(always), context=context)
@@ -108,7 +109,8 @@ async def test_failing(cluster: Cluster) -> None:
                 set_fault(cluster, crash + unsynced)
                 raise req.CRASH_SAFE.broken(
                     f"when {crash}, the first put of 'k' was lost, although it had been "
-                    "acknowledged while the disk was working"
+                    "acknowledged while the disk was working",
+                    first_put,
                 )
             allowed = allowed_states(error, read)
             expected = " or ".join(map(str, allowed)) or (
@@ -163,7 +165,7 @@ async def test_after_a_failure(cluster: Cluster) -> None:
         disk.failing = (verb,)
         set_fault(cluster, f"the disk fails at {verb!r} in a put")
         await error_of(store.put("k", "two", 1))
-        disk.failing = ()
+        disk.failing, failed_put = (), store.last_call()
         later = await error_of(store.put("later", "three", 0))
         await read_entry(store)
         await store.close()
@@ -185,6 +187,7 @@ async def test_after_a_failure(cluster: Cluster) -> None:
                     f"the disk failed at {verb!r} in a put, the storage was closed and reopened, and a get "
                     f"found {NEW}; after a power failure it had {recovered}; "
                     "expected that entry to survive",
+                    failed_put,
                     subjects=["k"],
                 )
     disk.become(disk_with(text_of(OLD).encode()))
@@ -227,7 +230,7 @@ async def put_on_failing_disk(
     with record_steps(disk, repair) as steps:
         error = await error_of(store.put("k", "two", 1))
     for copy, when in steps:
-        check_complete(content_of(copy), (OLD, NEW), f"{context}, {when}, ")
+        check_complete(content_of(copy), (OLD, NEW), f"{context}, {when}, ", store.last_call())
     return error
 
 

@@ -42,11 +42,11 @@ async def test_readable(cluster: Cluster) -> None:
     for n, text in enumerate(TEXTS):
         await store.put(text, TEXTS[-n], 0)
         stored = {key: Entry(TEXTS[-m], 1) for m, key in enumerate(TEXTS[: n + 1])}
-        content = content_of(store.simulated)
+        content, put = content_of(store.simulated), store.last_call()
         if problem := problem_with(content, stored):
             await expect_items(store, stored)  # the file may be a faithful copy of wrong entries
-            check_complete(content, [stored])
-            raise req.FORMAT.broken(f"{FILE} {problem}")
+            check_complete(content, [stored], calls=put)
+            raise req.FORMAT.broken(f"{FILE} {problem}", put)
 
 
 @points(4)
@@ -56,7 +56,8 @@ async def test_whole_at_every_moment(cluster: Cluster) -> None:
     store, puts = await start_storage(cluster), random_puts(cluster.random, 10)
     states = states_of(puts)
     for point in await record_crash_points(store, puts):
-        check_complete(content_of(point.disk), states[point.done :][:2], f"{point.when}, ")
+        allowed = states[point.done :][:2]
+        check_complete(content_of(point.disk), allowed, f"{point.when}, ", point.calls)
 
 
 @points(3)
@@ -71,11 +72,12 @@ async def test_written_by_others(cluster: Cluster) -> None:
         store.simulated.become(disk_with((text_of(entries) + end).encode()))
         with record_steps(store.simulated) as steps:
             await must_open(store, f"with a valid {FILE}{end and ' that ends in a newline'}")
+        opening = store.last_call()
         await expect_items(store, entries, req.REOPENED)
         for disk, when in steps:
             for crashed in (disk, *power_failures(disk, cluster.random, 2)):
                 check_complete(
-                    content_of(crashed), [entries], f"after a crash {when} in __init__, "
+                    content_of(crashed), [entries], f"after a crash {when} in __init__, ", opening
                 )
 
 
