@@ -5,11 +5,22 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.helpers import run_on
-from tests.mutants.mutants import HERE, SOLUTIONS, Edit, Mutant, MutantError, Recipe, apply, read
+from tests.mutants.mutants import (
+    HERE,
+    SOLUTIONS,
+    Edit,
+    Mutant,
+    MutantError,
+    Recipe,
+    apply,
+    mutants_of,
+    read,
+)
 
 pytestmark = pytest.mark.lab("raft")
 
@@ -262,6 +273,24 @@ def test_a_safe_variation_passes(name: str, tmp_path: Path) -> None:
     root = apply(Mutant("raft", name, Recipe(name, [], edits)), SOLUTIONS, tmp_path / "root")
     outcome = run_on(root, suite_of("raft")[test], host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+# The last edit of these mutants clears the vote, and the others add a way to leave a role.
+NEW_ROLE_CHANGES = [
+    mutant
+    for mutant in mutants_of("raft")
+    if mutant.name.startswith("vote_freed_") and len(mutant.recipe.edits) > 1
+]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("mutant", NEW_ROLE_CHANGES, ids=str)
+def test_a_role_change_that_keeps_the_vote_passes(mutant: Mutant, tmp_path: Path) -> None:
+    correct = replace(mutant, recipe=replace(mutant.recipe, edits=mutant.recipe.edits[:-1]))
+    root = apply(correct, SOLUTIONS, tmp_path / "root")
+    for test in mutant.recipe.caught_by:
+        outcome = run_on(root, suite_of("raft")[test], host="inline")
+        assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
 @pytest.mark.parametrize("test", ["test_leader_hears_of_a_later_term", "test_terms_with_entries"])

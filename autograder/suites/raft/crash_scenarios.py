@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from copy import deepcopy
+from functools import partial
 
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.scripted_peers import accepted, agreed, attempt
 from autograder.suites.raft.term_scenarios import RequestBuilder
+from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT
 from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, Request, RequestVote, Vote
 from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess
 from labs.node import RPCError
@@ -84,6 +86,30 @@ async def crash_as_a_candidate(harness: Harness) -> None:
             break
         await harness.cluster.restart(harness.server)
         event = f"n1 crashed while handling RequestVote of term {later}, and was restarted"
+        await _must_remember(harness, term, {term: "itself"}, event)
+
+
+async def crash_at_a_timeout(harness: Harness) -> None:
+    """Check that a candidate keeps its term and vote if it crashes while it starts its next election."""
+
+    def is_over(term: int) -> bool:
+        return not harness.server.running or harness.received[-1].body.term > term
+
+    injector = CrashInjector(harness.cluster)
+    for crash_point in injector.crash_points():
+        term = (await harness.next(RequestVote)).term
+        injector.arm(crash_point)
+        await harness.until(
+            partial(is_over, term),
+            MAX_ELECTION_TIMEOUT,
+            f"n1's election for term {term} got no replies, and it started no other",
+            req.STARTS_ELECTION,
+        )
+        injector.arm(0)
+        if harness.server.running:
+            break
+        await harness.cluster.restart(harness.server)
+        event = "n1 crashed while writing after an election without replies, and was restarted"
         await _must_remember(harness, term, {term: "itself"}, event)
 
 

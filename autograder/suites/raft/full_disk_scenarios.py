@@ -135,7 +135,7 @@ async def _use_up_vote(harness: Harness, before: int) -> int | None:
 async def _must_keep_vote(harness: Harness, term: int | None, event: str) -> None:
     if term is not None:
         event += f"; it had already voted in term {term}"
-        await harness.must_keep_vote("n5", term, event, req.ONE_VOTE_DESPITE_FAULTS)
+        await harness.must_keep_vote(harness.peers[-1], term, event, req.ONE_VOTE_DESPITE_FAULTS)
 
 
 def _sender(request: Request) -> str:
@@ -269,13 +269,14 @@ async def _submit(harness: Harness) -> None:
     follow = harness.follow()
     with harness.relabeled():
         await must_converge(harness, follow, harness.command())
-    rejected = []
+    rejected, term = [], (await harness.status()).term
     with harness.full_disk():
         for command in (harness.command(), harness.command()):
             try:
                 await harness.submit(command)
             except Unavailable:
                 rejected.append(command)
+    await _must_keep_vote(harness, term, "n1 was the leader, and submit found its disk full")
     await must_converge(harness, follow, harness.command())
     wrong = [command for command in rejected if command in harness.commands]
     if wrong:
@@ -294,17 +295,19 @@ async def _win(harness: Harness) -> None:
             if request.body.term == term:
                 harness.reply(request, agree(request))
         await asyncio.sleep(MAX_HEARTBEAT_GAP)
+    await _must_keep_vote(harness, term, "n1 won an election while its disk was full")
     await must_converge(harness, follow, harness.command())
 
 
 async def _hear_of_a_later_term(harness: Harness) -> None:
     with harness.relabeled():
         await must_converge(harness, harness.follow(), harness.command())
-    term = harness.next_term()
+    led, term = (await harness.status()).term, harness.next_term()
     with harness.full_disk():
         for peer in harness.followers.values():
             peer.term = term
         await asyncio.sleep(1.5 * MAX_HEARTBEAT_GAP)
+    await _must_keep_vote(harness, led, "n1 was the leader, and could not save a later term")
     end = harness.cluster.now + MAX_ELECTION_TIMEOUT
     while (status := await harness.status()).leads and status.term < term:
         if harness.cluster.now >= end:

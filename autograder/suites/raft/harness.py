@@ -119,15 +119,19 @@ class Harness(ScriptedPeers):
         event: str,
         unmet: Requirement = req.ONE_VOTE,
         last: tuple[int, int] | None = None,
-    ) -> None:
+        moment: int | None = None,
+    ) -> Vote:
         """Require the server to reject a candidate, by default with a longer log, because it has voted."""
-        if (await self.vote(peer, term, last or (self.log.last[0] + 9, term))).vote_granted:
+        vote = await self.vote(peer, term, last or (self.log.last[0] + 9, term))
+        if vote.vote_granted:
             votes = (e for e in exchanges(self.cluster, dest="n1") if e.reply == Vote(term, True))
             raise unmet.broken(
                 f"{event}; then it voted for {peer} in term {term} too",
                 involved=[each.src for each in votes],
                 details={"voted_in": term},
+                moment=moment,
             )
+        return vote
 
     async def append(
         self,

@@ -133,7 +133,7 @@ class ScriptedPeers:
         body = wire.read(message)
         if isinstance(body, Request):
             try:
-                self._respond(ReceivedRequest(self.cluster.now, message.dest, body, message.msg_id))
+                self._receive(ReceivedRequest(self.cluster.now, message.dest, body, message.msg_id))
             except AssertionError as failure:
                 self.cluster.engine.fail(failure)
             self.cluster.notify()
@@ -141,7 +141,7 @@ class ScriptedPeers:
             error = NotSupported(f"{message.dest} has no handler for {message.type!r}")
             self._send_error(message.dest, message.msg_id, error)
 
-    def _respond(self, request: ReceivedRequest) -> None:
+    def _receive(self, request: ReceivedRequest) -> None:
         term = request.body.term
         self._term = max(self._term, term)
         self.received.append(request)
@@ -154,6 +154,10 @@ class ScriptedPeers:
                 involved=voters,
                 details={"led": term, "voted_in": term},
             )
+        self.respond(request)
+
+    def respond(self, request: ReceivedRequest) -> None:
+        """Send the reply or the error that `responder` returns for a request, if it returns one."""
         answer = self.responder(request)
         if isinstance(answer, RPCError):
             self.cluster.injected(f"{request.peer} replies with an error: {answer}")

@@ -10,6 +10,7 @@ from autograder.suites.raft import (
     follower_scenarios,
     full_disk_scenarios,
     leader_scenarios,
+    role_scenarios,
     term_scenarios,
     vote_scenarios,
 )
@@ -112,9 +113,13 @@ async def test_log_survives(cluster: Cluster) -> None:
         for label, scenario in scenarios(check, RESTARTED).items()
     }
     | scenarios(leader_scenarios.alone, {"in a group of 1": State((), Harness.restart, servers=1)})
+    | role_scenarios.with_power_loss({**role_scenarios.ELECTIONS, **role_scenarios.LOGS})
 )
 async def test_rules_after_a_restart(cluster: Cluster, scenario: Scenario) -> None:
-    """Figure 2: a restarted server follows the same rules as one that never crashed."""
+    """Figure 2: a restarted server follows the same rules as one that never crashed.
+
+    It still has its vote, even if it had stepped down or given up in that term.
+    """
     await scenario(cluster)
 
 
@@ -149,6 +154,7 @@ async def test_candidate_votes_for_itself(cluster: Cluster) -> None:
     event = f"n1 voted for itself as a candidate in term {term}, and lost power"
     await harness.must_keep_vote("n2", term, event, req.ONE_VOTE_DESPITE_FAULTS, (0, 0))
     await crash_scenarios.crash_as_a_candidate(harness)
+    await crash_scenarios.crash_at_a_timeout(harness)
 
 
 @points(2)

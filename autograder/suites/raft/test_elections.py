@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 from itertools import pairwise
 
-from autograder.suites.raft import race_scenarios, term_scenarios, vote_scenarios
+from autograder.suites.raft import race_scenarios, role_scenarios, term_scenarios, vote_scenarios
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.group import INVARIANTS
 from autograder.suites.raft.harness import Harness, start
@@ -264,7 +264,8 @@ async def _keep_contact_despite(harness: Harness, silent: tuple[str, ...]) -> No
 async def test_one_vote_a_term(cluster: Cluster) -> None:
     """§5.2: in each term, a server votes for the first candidate that asks, and for no other.
 
-    A candidate or leader has voted for itself, and a leader that rejects a rival keeps leading.
+    A candidate or leader has voted for itself, and a leader that rejects a rival keeps leading. A
+    server keeps its vote until the term ends, even if it steps down or gives up before that.
     """
     harness = await start(cluster, 5)
     vote = await harness.vote("n2", harness.next_term())
@@ -284,11 +285,7 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
                 f"reports {status}; expected no change",
                 details={"led": term},
             )
-        # until its next election
-        end = cluster.now + MAX_ELECTION_TIMEOUT * (become is become_candidate)
-        while cluster.now < end:
-            await term_scenarios.must_keep_own_vote(harness, term)
-            await asyncio.sleep(HEARTBEAT_INTERVAL)
+    await role_scenarios.keeps_vote(harness, role_scenarios.ELECTIONS)
 
 
 @points(2)

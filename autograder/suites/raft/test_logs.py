@@ -12,6 +12,7 @@ from autograder.suites.raft import (
     leader_scenarios,
     load_scenarios,
     race_scenarios,
+    role_scenarios,
     term_scenarios,
     vote_scenarios,
 )
@@ -136,15 +137,21 @@ async def _terms_with_entries(cluster: Cluster) -> None:
         await term_scenarios.no_old_timer_remains(harness, build)
 
 
+async def _votes_with_entries(cluster: Cluster) -> None:
+    harness = await start(cluster, 5)
+    await harness.extend("a", "b", commit=2)
+    await role_scenarios.keeps_vote(harness, role_scenarios.LOGS)
+
+
 @points(1)
 @enforces(1, 2, 3, 4)
 @enforces(section=INVARIANTS)
 @variants(
-    scenario={"in a group of 3": _terms_with_entries}
+    scenario={"in a group of 3": _terms_with_entries, "in a group of 5": _votes_with_entries}
     | scenarios(leader_scenarios.sends_entries, DEPOSED)
 )
 async def test_terms_with_entries(cluster: Cluster, scenario: Scenario) -> None:
-    """§5.1: the rules for terms and timers hold while entries are replicated, even if two logs differ.
+    """§5.1: the rules for terms, votes and timers hold while entries are replicated, even if logs differ.
 
     In each term that it leads, a server sends every follower the entries that it lacks.
     """

@@ -14,6 +14,7 @@ from autograder.suites.raft import (
     leader_scenarios,
     load_scenarios,
     race_scenarios,
+    role_scenarios,
     term_scenarios,
 )
 from autograder.suites.raft import requirements as req
@@ -266,11 +267,7 @@ async def test_rules_after_a_snapshot(cluster: Cluster, scenario: Scenario) -> N
     await scenario(cluster)
 
 
-@points(1)
-@enforces(1, 2, 7)
-@enforces(section=INVARIANTS)
-async def test_terms_with_snapshots(cluster: Cluster) -> None:
-    """Figure 13: `InstallSnapshot` and its reply follow the same rules for terms as `AppendEntries`."""
+async def _terms_with_snapshots(cluster: Cluster) -> None:
     harness = await start(cluster)
     await harness.extend("a", "b", commit=2)
     await harness.compact()
@@ -279,6 +276,28 @@ async def test_terms_with_snapshots(cluster: Cluster) -> None:
     for kind in cases(cluster, {"reply to InstallSnapshot": InstallSnapshot}):
         await term_scenarios.later_term_in_a_reply(harness, kind, restart=True)
     await race_scenarios.later_term_at_any_turn(harness, race_scenarios.SNAPSHOT_RACES)
+
+
+async def _votes_with_snapshots(cluster: Cluster) -> None:
+    harness = await start(cluster, 5)
+    await harness.extend("a", "b", commit=2)
+    await role_scenarios.keeps_vote(harness, role_scenarios.SNAPSHOTS)
+    for situation in cases(cluster, role_scenarios.SNAPSHOTS):
+        await role_scenarios.keeps_saved_vote(harness, situation)
+
+
+@points(1)
+@enforces(1, 2, 7)
+@enforces(section=INVARIANTS)
+@variants(
+    scenario={"in a group of 3": _terms_with_snapshots, "in a group of 5": _votes_with_snapshots}
+)
+async def test_terms_with_snapshots(cluster: Cluster, scenario: Scenario) -> None:
+    """Figure 13: `InstallSnapshot` follows the same rules for terms and votes as `AppendEntries`.
+
+    So does its reply.
+    """
+    await scenario(cluster)
 
 
 def _crash_while_installing(build: term_scenarios.RequestBuilder) -> Scenario:
