@@ -191,18 +191,19 @@ class Harness(ScriptedPeers):
             return unmet, f"{shown}, which is correct."
         shown += f", instead of {describe_entry(self.log.last)}."
         requests = exchanges(self.cluster)
-        origin = next((e for e in requests if getattr(e.request, "last", None) == entry), None)
-        if origin and origin.src == "n1":
-            shown = f", because as the leader it had sent {wire.describe_request(origin.request)}{shown}"
-            if any(e.kind == "crash" and e.now > origin.sent for e in self.cluster.trace.events):
-                lost = req.SAVES_ENTRIES
-            elif last[0] >= entry[0]:
-                return req.SENDS_OWN_LOG, shown
         led = {
             e.request.term
             for e in requests
             if e.src == "n1" and isinstance(e.request, AppendEntries)
         }
+        origin = next((e for e in requests if getattr(e.request, "last", None) == entry), None)
+        if origin and origin.src == "n1":
+            shown = f", because as the leader it had sent {wire.describe_request(origin.request)}{shown}"
+            if any(e.kind == "crash" and e.now > origin.sent for e in self.cluster.trace.events):
+                lost = req.SAVES_ENTRIES
+            # The entries of a later term that it led would hide whether it has this one.
+            elif last[0] >= entry[0] and not (last[1] > entry[1] and last[1] in led):
+                return req.SENDS_OWN_LOG, shown
         if last[::-1] > self.log.last[::-1] and last[1] in led:
             return req.ACCEPTS_ENTRIES, ""  # `log` lacks its entries as a leader
         return self._wrong_log(last, self.log.last[0], lost), shown
