@@ -36,4 +36,15 @@ def false_accusation(mutant: Mutant, outcome: Outcome) -> str:
     edited = {edit.file for edit in mutant.recipe.edits}
     if (failure.at_fault or failure.files) and edited.isdisjoint(failure.files):
         return f"blames {failure.at_fault} {failure.files}, but the edit is in {sorted(edited)}"
-    return "calls a safe mutant unsafe" if mutant.recipe.safe and outcome.is_unsafe else ""
+    return "calls a safe mutant unsafe" if mutant.recipe.safe and safety_labels(outcome) else ""
+
+
+def safety_labels(outcome: Outcome) -> list[str]:
+    """Describe each safety violation of a run. An audit's finding caps a score as a failure does."""
+    reported = [(outcome.failure, outcome.seen)]
+    reported += [(finding.failure, finding.evidence) for finding in outcome.findings]
+    return [
+        f"breaks {failure.guarantee}: {text}"
+        for failure, text in reported
+        if failure and failure.kind is Kind.SAFETY
+    ]

@@ -14,7 +14,7 @@ Each mutant is a file `tests/mutants/LAB/NAME.toml`:
 `breaks` lists the rules that the bug breaks, by `Rule.key`, and a failure must cite one of them. At
 least one test in `caught_by` must declare one of them with `@enforces`. A rule of a lower lab is
 written as "raft: 6". These lists are model-labelled. A mutant with `safe = true` only stalls, wastes
-or deviates, so it must get no safety failure. If the bug itself causes an error in the program,
+or deviates, so no test of its suite may call it unsafe. If the bug itself causes an error in the program,
 `crashes` lists the types of the exceptions, with "other" for an error without one, such as an
 infinite loop.
 

@@ -13,6 +13,7 @@ from autograder.catalog import LABS
 from autograder.grading.suite_session import worker_cpu
 from autograder.grading.tests import enforced_rules
 from autograder.testing import Failure, Kind, Outcome, Rule, Verdict, suite_of
+from autograder.verdict import AuditFinding
 from tests.mutants import runner
 from tests.mutants.diagnosis import misdiagnosis
 from tests.mutants.mutants import (
@@ -201,6 +202,13 @@ def test_a_wrong_diagnosis_is_noticed(failure: Failure, flaw: str) -> None:
     outcome = Outcome(1, Verdict.FAIL, "", 0, 0.0, 0.0, failure=failure)
     found = misdiagnosis(Mutant("kv", "odd", recipe), outcome)
     assert found.startswith(flaw) if flaw else not found
+
+
+def test_an_unsafe_finding_beside_a_harmless_failure_is_noticed() -> None:
+    recipe = Recipe("Odd.", ["test"], [], breaks=["3"], safe=True)
+    failure, finding = Failure(Kind.PROGRESS, RETRIES), AuditFinding(Failure(Kind.SAFETY), "")
+    outcome = Outcome(1, Verdict.FAIL, "", 0, 0.0, 0.0, failure=failure, findings=(finding,))
+    assert misdiagnosis(Mutant("kv", "odd", recipe), outcome) == "calls a safe mutant unsafe"
 
 
 def test_an_excused_run_catches_no_mutant() -> None:
