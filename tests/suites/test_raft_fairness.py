@@ -275,6 +275,15 @@ def test_a_safe_variation_passes(name: str, tmp_path: Path) -> None:
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
+@pytest.mark.slow
+def test_a_leader_may_lose_an_entry_that_it_has_only_sent(tmp_path: Path) -> None:
+    _, changes = SAFE_VARIATIONS["a leader writes its entries while it replicates them"]
+    edits = [Edit("raft/raft.py", old, new) for old, new in changes]
+    root = apply(Mutant("raft", "edited", Recipe("", [], edits)), SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, suite_of("raft")["test_terms_with_snapshots"], host="inline")
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
 # The last edit of these mutants clears the vote, and the others add a way to leave a role.
 NEW_ROLE_CHANGES = [
     mutant

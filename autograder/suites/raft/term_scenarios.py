@@ -173,7 +173,7 @@ async def later_term_in_a_reply(
         command: If given, it is submitted, and only the request that carries it gets the later term.
         restart: Whether the term must survive a restart once the server has used it in a reply.
     """
-    old = await harness.extend()
+    old, acknowledged = await harness.extend(), harness.log.last[0]
     follow = harness.follow(n3=Peer()) if kind is InstallSnapshot else harness.follow()
     answered: list[Reply] = []
 
@@ -226,6 +226,9 @@ async def later_term_in_a_reply(
         await harness.restart()
         await _must_step_down(harness, term, f"{event}, and n1 was restarted")
     await harness.must_start_election_after(term, event)
+    if restart:  # a leader may send an entry before it saves it, and so lose it
+        kept, _ = await harness.last_entry()
+        harness.log = harness.log.prefix(max(kept, acknowledged))
 
 
 async def starts_no_election(
