@@ -225,10 +225,9 @@ async def later_term_in_a_reply(
         await harness.vote("n3", term - 1)
         await harness.restart()
         await _must_step_down(harness, term, f"{event}, and n1 was restarted")
-    await harness.must_start_election_after(term, event)
-    if restart:  # a leader may send an entry before it saves it, and so lose it
-        kept, _ = await harness.last_entry()
+        kept, _ = await harness.last_entry()  # a leader may send an entry before it saves it
         harness.log = harness.log.prefix(max(kept, acknowledged))
+    await harness.must_start_election_after(term, event)
 
 
 async def starts_no_election(
