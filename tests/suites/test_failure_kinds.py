@@ -39,6 +39,11 @@ GET_SHARES_NUMBER = [Edit("exactly_once/clerk.py", f"{GET}next_number()", f"{GET
 NO_MAYBE = stored("kv/retry_without_maybe").recipe.edits
 TRUSTS_VALUE = stored("kv/doubt_is_settled_by_the_value").recipe.edits
 SHARED_PUT = stored("kv/pending_put_in_a_field").recipe.edits
+NO_EMPTY_VALUE = stored("exactly_once/absent_key_is_an_error").recipe.edits
+NUMBER_ZERO = stored("twopc/numbers_begin_at_zero").recipe.edits
+BROADCAST = "    async def broadcast(self, request: Broadcast) -> BroadcastOk:\n"
+HANG = "        await __import__('asyncio').Event().wait()\n"
+HANGS = [Edit("gossip/broadcast_few.py", BROADCAST, BROADCAST + HANG)]
 PROOF = "(seen := await self.get(key))[1] == version + 1 and seen[0] != value"
 PROVES_REJECTION = [Edit("kv/clerk.py", "if retried:", f"if retried and not ({PROOF}):")]
 
@@ -69,6 +74,9 @@ def kind_of(edits, test, folder):
         (PROVES_REJECTION, "lost_refusal", Kind.DEVIATION),
         pytest.param(GET_SHARES_NUMBER, "given_up", Kind.DEVIATION, marks=pytest.mark.slow),
         (NO_STEPS, "each_task_runs_once", Kind.PROGRESS),
+        (NO_EMPTY_VALUE, "copies_after_later_operations", Kind.ERROR),
+        pytest.param(NUMBER_ZERO, "blocking", Kind.DEVIATION, marks=pytest.mark.slow),
+        pytest.param(HANGS, "broadcast_with_few_messages", Kind.PROGRESS, marks=pytest.mark.slow),
     ],
 )
 def test_only_a_proven_loss_is_unsafe(edits, test, kind, tmp_path):

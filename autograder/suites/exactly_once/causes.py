@@ -9,7 +9,13 @@ from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.clerk_audit import call_mistakes, numbering_mistakes
 from autograder.suites.exactly_once.server_audit import server_mistakes
 from autograder.suites.support.last_requests import describe_requests
-from autograder.suites.support.requests import OLD_REQUEST, RequestFailed, is_result
+from autograder.suites.support.requests import (
+    MISMATCH,
+    MISSING,
+    OLD_REQUEST,
+    RequestFailed,
+    is_result,
+)
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.suites.support.wire import (
     Mistake,
@@ -73,5 +79,6 @@ def _audit(wire: Wire, error: Exception, symptom: Symptom | None) -> Mistake | N
 
 def _is_error_reply(error: Exception) -> bool:
     if isinstance(error, RequestFailed):
-        return not is_result(error.outcome)
+        # This store rejects nothing, so `KeyDoesNotExist` and `PreconditionFailed` are errors too.
+        return error.outcome in (MISSING, MISMATCH) or not is_result(error.outcome)
     return bool(cites(error, *_ERRORS))

@@ -26,6 +26,7 @@ def check_performance(run: Run, messages: float, median: float, longest: float) 
             f"nodes sent each other {sent:.2f} messages per operation; expected at most {messages:g}"
         )
     latencies = stats["stable-latencies"]
+    req.BROADCAST_REPLIES.check(latencies, "no broadcast was acknowledged; expected all of them")
     for which, quantile, limit in (("median", 0.5, median), ("maximum", 1.0, longest)):
         if latencies[quantile] > limit:
             raise req.LOW_LATENCY.broken(

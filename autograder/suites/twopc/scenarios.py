@@ -22,10 +22,11 @@ async def strand_transaction(store: Deployment) -> Server:
         The server that has crashed.
     """
     cluster, client = store.cluster, store.clients[0]
-    votes: dict[str, str] = {}  # the recipient of each participant's vote
+    votes: dict[str, str] = {}  # the recipient of each participant's yes vote
 
     def crash_at_last_vote(event: Event) -> None:
-        if event.kind == "send" and event.message and event.message.type == "prepare_ok":
+        is_vote = event.kind == "send" and event.message and event.message.type == "prepare_ok"
+        if is_vote and event.message and event.message.body.get("yes"):  # a no locks nothing
             votes[event.node] = event.message.dest
             if len(votes) > 1 and client.member.running and event.message.dest in cluster.members:
                 cluster.terminate(cluster.members[event.message.dest], "crash")
@@ -34,7 +35,8 @@ async def strand_transaction(store: Deployment) -> Server:
     cluster.trace.watchers.append(crash_at_last_vote)
     store.begin(client, store.append("alice", "bob"))
     with req.ENDS.checking():
-        await cluster.until(lambda: not client.member.running, 10, "A and B vote on a transaction")
+        expected = "A and B vote yes on a transaction that conflicts with no other"
+        await cluster.until(lambda: not client.member.running, 10, expected)
     cluster.trace.watchers.remove(crash_at_last_vote)
     down = [server for server in store.coordinator.servers if not server.member.running]
     if not down:
