@@ -139,7 +139,7 @@ def _describe_grades(ledger: Ledger, config: GradingConfig) -> Iterator[str]:
     ]
     if adjusted:
         grades = line(", ".join(adjusted), MAX_SENTENCE)
-        yield f"Caps, penalties and adjustments change final_points in {CSV_FILE}: {grades}"
+        yield f"The policy adjusts final_points in {CSV_FILE}: {grades}"
 
 
 def _describe_other_records(summary: ClassSummary) -> Iterator[str]:

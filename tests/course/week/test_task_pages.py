@@ -45,13 +45,13 @@ def test_other_commands(course: Path, pytestconfig: pytest.Config) -> None:
     for topic in "gradescope", "similarity":
         assert exit_codes(topic, course, pytestconfig) == [0]
     with ZipFile(course / "lock.zip") as package:
-        assert package.read("secret") == (course / "secret-of-autumn").read_bytes()
+        assert package.read("secret") == (course / "secret-of-course").read_bytes()
 
 
 def test_checkoff(canvas: Path, tmp_path: Path, pytestconfig: pytest.Config) -> None:
     shutil.copytree(canvas / "submitted/alee", tmp_path / "submitted/alee")
-    shutil.copy(canvas / "secret-of-autumn", tmp_path)
-    (tmp_path / "course.toml").write_text('secret_file = "secret-of-autumn"\n')
+    shutil.copy(canvas / "secret-of-course", tmp_path)
+    (tmp_path / "course.toml").write_text('secret_file = "secret-of-course"\n')
     assert exit_codes("checkoff", tmp_path, pytestconfig) == [0]
 
 
