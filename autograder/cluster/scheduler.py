@@ -329,7 +329,10 @@ def _describe_death(fate: ExitStatus) -> str:
     if fate.signal == signal.SIGXCPU:
         return f"used over {limits.CPU} s of CPU time: it may be in an infinite loop"
     if fate.signal == signal.SIGSYS:  # see `sandbox/syscalls.py`
-        return "its process was killed by SIGKILL or a similar signal, which it sent to itself"
+        return (
+            "its process was killed by SIGSYS, for a foreign system call or for a signal such as "
+            "SIGKILL, which it sent to itself"
+        )
     if fate.signal is not None:
         return f"its process was killed by {signal.Signals(fate.signal).name}"
     return f"its process ended with code {fate.code} outside the event loop (os._exit, or a crash)"
