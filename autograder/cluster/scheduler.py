@@ -330,8 +330,8 @@ def _describe_death(fate: ExitStatus) -> str:
         return f"used over {limits.CPU} s of CPU time: it may be in an infinite loop"
     if fate.signal == signal.SIGSYS:  # see `sandbox/syscalls.py`
         return (
-            "its process was killed by SIGSYS, for a foreign system call or for a signal such as "
-            "SIGKILL, which it sent to itself"
+            "its process was killed by SIGKILL or a similar signal, which it sent to itself, or by "
+            "SIGSYS for a 32-bit system call"
         )
     if fate.signal is not None:
         return f"its process was killed by {signal.Signals(fate.signal).name}"

@@ -8,6 +8,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
+import labs.node  # prints how to run the tests if you run this file
 from mapreduce.app import App
 
 LOCK = ".mr-lock"  # locked by the job that is using its directory

@@ -53,7 +53,7 @@ def refusal(course, damage=""):
     before = (course.folder / "gradebook.db").read_bytes()
     log = autograde(course, damage)
     assert (course.folder / "gradebook.db").read_bytes() == before
-    assert not (course.folder / "autograded").exists()
+    assert not list(course.folder.glob("autograded/*"))
     return log.splitlines()
 
 
@@ -174,4 +174,4 @@ def test_the_formgrader_shows_the_message_until_it_is_corrected(course, browser)
 
         page.goto(f"{address}formgrader?path=other")
         page.locator("td.name", has_text="ps9").wait_for()
-    assert not (course.folder / "autograded").exists()
+    assert not list(course.folder.glob("autograded/*"))

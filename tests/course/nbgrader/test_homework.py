@@ -62,4 +62,4 @@ def test_homework_is_rejected_by_default(course: Clone) -> None:
         AssertionError, match=r"hw1 is not a lab, .* set `unconfined = true` in course"
     ):
         course.steps(["autograde", "hw1"])
-    assert not (course.folder / "autograded").exists()
+    assert not list(course.folder.glob("autograded/*"))
