@@ -44,7 +44,9 @@ class SuiteSession:
         self.root, self._cleanup = Path(os.path.abspath(root)), ExitStack()
         self.settings = Settings(
             self._cleanup.enter_context(
-                overlay(self.root, unsupplied_files(self.root), is_for_nodes=True)
+                overlay(
+                    self.root, unsupplied_files(self.root), is_for_nodes=option.host == "process"
+                )
             ),
             GIVEN,
             option.host,
