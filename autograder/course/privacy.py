@@ -7,6 +7,8 @@ below it. Nodes never read these directories: a sandbox gets a copy of the files
 
 from __future__ import annotations
 
+import os
+import stat
 from pathlib import Path
 
 from autograder.catalog import Lab, assignment_named
@@ -18,11 +20,7 @@ from autograder.own_labs import ADDED_DIR
 
 
 def protect_course(results: Path, assignment: str) -> None:
-    """Make every lab's results private, and the directories into which an assignment was imported.
-
-    A directory of submissions that no import has written stays as it is, because students may
-    need access to hand in their work.
-    """
+    """Make every lab's results private, and the directories with an assignment's submissions."""
     for directory in results.glob("*"):
         if directory.name == assignment or assignment_named(directory.name):
             make_private(directory)
@@ -30,7 +28,16 @@ def protect_course(results: Path, assignment: str) -> None:
         make_private(log_directory(batch))
         if (results / assignment / FILE_NAME).exists():
             make_private(batch)
+        elif batch.is_dir():
+            _protect_unimported(batch)
     make_private(results.parent / ADDED_DIR)
+
+
+def _protect_unimported(batch: Path) -> None:
+    """Close a directory of submissions to the accounts that cannot hand in work there."""
+    statuses = [each.stat() for each in (batch, *filter(os.path.isdir, batch.glob("*")))]
+    if not any(each.st_mode & stat.S_IWOTH or each.st_uid != os.geteuid() for each in statuses):
+        make_private(batch, has_group=any(each.st_mode & stat.S_IWGRP for each in statuses))
 
 
 def prepare_results(results: Path, lab: Lab) -> Path:

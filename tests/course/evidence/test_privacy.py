@@ -67,8 +67,15 @@ def test_directories_that_an_earlier_release_left_open_are_closed(command):
     assert open_to(Path(), stat.S_IRWXO) == INPUTS
 
 
+def test_submissions_that_were_copied_by_hand_become_private():
+    write(Path(), {"submitted/alee/lock/lock.py": GOOD})
+    run("grade-class submitted --lab lock")
+    assert stat.S_IMODE(Path("submitted").stat().st_mode) == 0o700
+
+
 def test_a_directory_with_other_uses_keeps_its_mode():
     write(Path(), {"submitted/alee/lock/lock.py": GOOD, "papers/syllabus.txt": ""})
+    Path("submitted/alee").chmod(0o777)  # for handing in
     modes = [Path(each).stat().st_mode for each in (".", "submitted", "papers")]
     run("grade-class submitted --lab lock --results .")
     run("exam --output papers")
