@@ -40,7 +40,9 @@ class ReferenceRun(msgspec.Struct):
     def is_same_for(self, root: Path) -> bool:
         """Return whether an edited copy of the solutions must repeat this run exactly."""
         return all(
-            (root / file).read_bytes() == (SOLUTIONS / file).read_bytes() for file in self.files
+            (root / file).is_file()
+            and (root / file).read_bytes() == (SOLUTIONS / file).read_bytes()
+            for file in self.files
         )
 
 

@@ -39,8 +39,8 @@ def test_saved_code_results_and_progress_are_restored(tab, saved, tmp_path):
     tab.editor.wait_for()
     files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
     assert tab.export(tmp_path / "work.zip") == files
-    assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/18"]
-    assert tab.text("#summary") == "This step: 3 of 18 tests passed"  # and none is old
+    assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/19"]
+    assert tab.text("#summary") == "This step: 3 of 19 tests passed"  # and none is old
     current = {test.name: test for test in list_tests(LABS["kv"])}
     for test in json.loads(storage["course-records/results/kv:losses"])["tests"]:
         tab.select(test["name"])

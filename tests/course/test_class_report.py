@@ -22,7 +22,8 @@ from autograder.course.settings.course_toml import CourseSettings, parse_setting
 from autograder.failure import INVARIANTS, Failure, Kind, Rule
 from autograder.grading.tests import list_tests
 from autograder.verdict import Verdict
-from tests.course.classes import LOCK, autograder, make_grade, result
+from tests.course import classes
+from tests.course.classes import LOCK, autograder
 from tests.course.term import VISIBLE, write
 from tests.helpers import write_root
 
@@ -46,6 +47,14 @@ seeds = 1
 [labs.lock.milestones.first]
 tests = ["test_acquire_and_release", "test_long_hold", "test_names_are_independent"]
 """
+
+
+def result(*verdicts: Verdict):
+    """Return a result of an earlier release, whose failures have no record."""
+    made = classes.result(*verdicts)
+    tests = made.grade.labs[0].tests
+    tests[:] = [msgspec.structs.replace(test, failure=None) for test in tests]
+    return made
 
 
 def test_the_page_shows_a_real_failure_without_its_author(tmp_path: Path) -> None:
@@ -114,7 +123,7 @@ TWO_HOLDERS = "c1 acquired the lock 'a' at 2 s, although c2 has held it since 1 
 def test_an_older_verdicts_message_decides_the_rule(
     lab: str, tests: str, message: str, rule: int | None
 ) -> None:
-    base = make_grade(Verdict.FAIL).labs[0].tests[0]
+    base = result(Verdict.FAIL).grade.labs[0].tests[0]
     failed = [
         msgspec.structs.replace(base, name=f"test_{n}", evidence=message) for n in tests.split()
     ]
@@ -134,7 +143,7 @@ def test_an_older_verdicts_message_decides_the_rule(
     ],
 )
 def test_the_record_decides_the_rule(failure: Failure, rule: str | None) -> None:
-    base = make_grade(Verdict.FAIL).labs[0].tests[0]
+    base = result(Verdict.FAIL).grade.labs[0].tests[0]
     test = msgspec.structs.replace(base, evidence=TWO_HOLDERS, failure=failure)
     [found] = attribute("lock", [test], {test.name: [Citation("Rules", (2,))]})
     assert (found and str(found)) == rule
@@ -143,7 +152,7 @@ def test_the_record_decides_the_rule(failure: Failure, rule: str | None) -> None
 def test_hidden_tests_are_not_counted(tmp_path: Path) -> None:
     write(tmp_path, {"own/lock/test_waiting.py": VISIBLE})
     failed = msgspec.structs.replace(
-        make_grade(Verdict.FAIL).labs[0].tests[0], name="test_second_client_waits"
+        result(Verdict.FAIL).grade.labs[0].tests[0], name="test_second_client_waits"
     )
     graded = result()
     graded.grade.labs[0].tests.append(failed)

@@ -215,6 +215,8 @@ def test_the_table_alone_still_counts_after_a_later_suite_has_moved_points() -> 
     moved = tests.pop()["max_points"]
     tests[0] |= {key: tests[0][key] + moved for key in ("points", "max_points")}
     file.write_text(json.dumps(table))
+    for copy in "class.csv", "class.xlsx":  # they would differ, like edited ones
+        file.with_name(copy).unlink()
     assert marks()[0] == "100"
 
 

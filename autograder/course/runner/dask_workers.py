@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from autograder.catalog import LABS, Lab
-from autograder.cluster.runner.secret import course_secret
+from autograder.cluster.runner.secret import PUBLIC, course_secret
 from autograder.cluster.sandbox import scratch_directory
 from autograder.course.errors import CourseError
 from autograder.course.runner.grade_one import GradingResult, grade_files, internal_error_result
@@ -202,7 +202,7 @@ def connect_to_workers(address: str, config: GradingConfig) -> Iterator[Workers]
             f"{address or 'That file'} does not identify a Dask scheduler. "
             "Expected tls://HOST:8786, or the file that `dask scheduler --scheduler-file` writes."
         )
-    if not address.startswith(_TLS):
+    if not address.startswith(_TLS) and secret != PUBLIC:
         raise CourseError(
             "With tcp://, others on the network can read the course secret as it is sent to the "
             "workers. Start the scheduler with TLS and use tls://."
