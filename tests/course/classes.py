@@ -104,6 +104,14 @@ def result(
     return GradingResult("lock", status, make_grade(*verdicts), **fields)
 
 
+def result_without_records(*verdicts: Verdict, **more: Any) -> GradingResult:
+    """Return a `result` as earlier releases stored it, whose failures have no record."""
+    made = result(*verdicts, **more)
+    tests = made.grade.labs[0].tests
+    tests[:] = [msgspec.structs.replace(test, failure=None) for test in tests]
+    return made
+
+
 class FakeGrader:
     """A replacement for the grading subprocess that runs `program`, with `folder` as its work directory."""
 

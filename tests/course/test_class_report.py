@@ -22,8 +22,8 @@ from autograder.course.settings.course_toml import CourseSettings, parse_setting
 from autograder.failure import INVARIANTS, Failure, Kind, Rule
 from autograder.grading.tests import list_tests
 from autograder.verdict import Verdict
-from tests.course import classes
 from tests.course.classes import LOCK, autograder
+from tests.course.classes import result_without_records as result
 from tests.course.term import VISIBLE, write
 from tests.helpers import write_root
 
@@ -47,14 +47,6 @@ seeds = 1
 [labs.lock.milestones.first]
 tests = ["test_acquire_and_release", "test_long_hold", "test_names_are_independent"]
 """
-
-
-def result(*verdicts: Verdict):
-    """Return a result of an earlier release, whose failures have no record."""
-    made = classes.result(*verdicts)
-    tests = made.grade.labs[0].tests
-    tests[:] = [msgspec.structs.replace(test, failure=None) for test in tests]
-    return made
 
 
 def test_the_page_shows_a_real_failure_without_its_author(tmp_path: Path) -> None:

@@ -31,6 +31,7 @@ from tests.course.classes import (
     make_grade,
     make_lab_verdict,
     result,
+    result_without_records,
 )
 from tests.course.solution_lines import leaks
 from tests.course.term import make_course
@@ -245,7 +246,7 @@ def test_broken_image_gives_no_score(
 
 
 def test_failure_shows_expected_observed_and_a_command() -> None:
-    results = build_results(result(Verdict.FAIL), CourseSettings(), "uid", 1.5)
+    results = build_results(result_without_records(Verdict.FAIL), CourseSettings(), "uid", 1.5)
     first, second, *_ = results.tests
     assert (first.score, first.status) == (0, "failed")
     assert f"expected: {make_grade().labs[0].tests[0].promise}" in first.output
@@ -297,7 +298,9 @@ def overtime(seconds: float, legacy: bool = False) -> GradingResult:
     With `legacy`, the verdicts look like those of earlier releases, where only the message shows
     the loop.
     """
-    stopped = result(Verdict.FAIL, Verdict.FAIL, Verdict.UNKNOWN, status=GradingStatus.TIMED_OUT)
+    stopped = result_without_records(
+        Verdict.FAIL, Verdict.FAIL, Verdict.UNKNOWN, status=GradingStatus.TIMED_OUT
+    )
     old_message = (
         "n1: lock.py:27: computed for over 5 s without a pause: it spins, or needs an await"
     )
