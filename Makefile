@@ -93,7 +93,7 @@ format: ## Format the code and apply the linter's fixes
 # The runs share a cache, so that the libraries and the autograder are analyzed once.
 types: environment ## Check types
 	@echo '== types'
-	@MYPYPATH= $(MYPY) $(wildcard autograder labs/_compat.py labs/node book pytest_*.py .ci/*.py)
+	@MYPYPATH= $(MYPY) $(wildcard autograder labs/node book pytest_*.py .ci/*.py)
 	@$(if $(PROGRAMS),MYPYPATH=book/programs:labs:$(EXAMPLE) $(MYPY) $(PROGRAMS))
 	@$(if $(LAB_SOLUTIONS),MYPYPATH=solutions $(MYPY) $(LAB_SOLUTIONS))
 	@$(if $(LAB_STUBS),MYPYPATH=labs $(MYPY) $(LAB_STUBS))
@@ -150,7 +150,6 @@ address: ## Set the public address of the repository (URL=) and, optionally, of 
 
 release: environment ## Edit the files for the release VERSION=1.0.0; this commits and uploads nothing
 	@$(PY) .ci/release.py prepare '$(VERSION)'
-	@$(PY) -m tests.upgrades.names
 
 clean: ## Remove .venv and all generated files
 	@rm -rf .venv .mypy_cache .pytest_cache .ruff_cache _build build dist ./*.egg-info

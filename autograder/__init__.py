@@ -13,7 +13,3 @@ import sys
 if sys.version_info < (3, 11):  # noqa: UP036 - check before any import that could fail
     running = ".".join(map(str, sys.version_info[:3]))
     sys.exit(f"autograder: this is Python {running}, but Python 3.11 or later is required.")
-
-from autograder._compat import ALIASES
-
-ALIASES.install()

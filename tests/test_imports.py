@@ -45,14 +45,14 @@ def is_student_file_of_another_lab(target: str, lab: str) -> bool:
 def allowed_packages(path: Path) -> tuple[str, ...]:
     top, *rest = path.parts
     if top == "labs" and rest[0] == "node":
-        return ("labs.node", "labs._compat")
+        return ("labs.node",)
     if top in SOLUTION_DIRS and rest[0] in LABS:
         return ("labs.node", *LAB_ORDER[: LAB_ORDER.index(rest[0]) + 1])
     if path.match("autograder/suites/support/apps/*.py"):
         return ("labs.node",)
     if path.match("autograder/suites/*/apps/*.py"):  # these run in a node, with the submission
         return ("labs.node", *LAB_ORDER[: LAB_ORDER.index(rest[1]) + 1])
-    return ("autograder", "labs.node", "labs._compat") if top == "autograder" else ()
+    return ("autograder", "labs.node") if top == "autograder" else ()
 
 
 def import_graph(project: Path) -> dict[Path, set[str]]:

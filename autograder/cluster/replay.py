@@ -15,6 +15,7 @@ from random import Random
 from typing import Protocol
 
 from autograder.cluster import rules, seeds
+from autograder.cluster.plan_keys import replay_key
 from autograder.cluster.replay_plan import Delays, Plan
 from autograder.cluster.trace import Message
 
@@ -148,7 +149,7 @@ class FaultReplay:
             delays = installed.rule(message, random)
             if self.random.drawn == before:
                 return delays
-            return self._decide(f"{rules.replay_key(installed.what)}: {name}", delays)
+            return self._decide(f"{replay_key(installed.what)}: {name}", delays)
 
         return rule
 

@@ -12,12 +12,9 @@ is given.
 
 from __future__ import annotations
 
-import functools
-import re
 from collections.abc import Callable, Collection, Iterable, Sequence
 from random import Random
 
-from autograder._compat import RULE_DESCRIPTIONS
 from autograder.cluster.trace import Message
 
 __all__ = [  # the public names, available as `autograder.testing.rules`
@@ -43,7 +40,7 @@ def described(what: str, rule: Rule) -> Rule:
     """Attach a description to a rule, for diagrams, and return the rule.
 
     The description of a rule that uses randomness is also hashed into `--plan` arguments, so
-    a reworded one needs an entry in `autograder._compat.RULE_DESCRIPTIONS`.
+    a reworded one needs an entry in `autograder.cluster.plan_keys.RULE_DESCRIPTIONS`.
     """
     setattr(rule, "what", what)  # noqa: B010 - mypy rejects attributes on functions
     return rule
@@ -52,17 +49,6 @@ def described(what: str, rule: Rule) -> Rule:
 def describe(rule: Rule) -> str:
     """Return a rule's description, or a generic one if it has none."""
     return getattr(rule, "what", "") or UNNAMED
-
-
-@functools.cache
-def replay_key(description: str) -> str:
-    """Return a rule's description in its originally released wording.
-
-    `--plan` arguments contain hashes of that text, so it must not change between releases.
-    """
-    for current, released in RULE_DESCRIPTIONS.items():
-        description = description.replace(current, released)
-    return re.sub(r"(messages|replies) are (\S+) ms late", r"\1 are \2 to \2 ms late", description)
 
 
 def lose(probability: float) -> Rule:

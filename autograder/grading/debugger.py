@@ -19,7 +19,6 @@ from autograder.cluster.runner.runs import Outcome, Runner, Test
 from autograder.cluster.states import States
 from autograder.report.states.moments import NoSuchMoment
 from autograder.report.states.text import describe_step
-from labs import _compat
 from labs.node.hosts.error_reports import Roots
 
 _HINT = (
@@ -106,8 +105,7 @@ def _stop_at_next_line(folders: Sequence[Path]) -> None:
 
     def on_call(frame: FrameType, event: str, arg: object) -> Any:
         is_function = frame.f_code.co_flags & inspect.CO_NEWLOCALS  # not a module or a class body
-        file = frame.f_code.co_filename
-        return on_line if is_function and roots.own(file) and file != _compat.__file__ else None
+        return on_line if is_function and roots.own(frame.f_code.co_filename) else None
 
     def on_line(frame: FrameType, event: str, arg: object) -> Any:
         if event != "line" or sys.gettrace() is not on_call:

@@ -110,7 +110,7 @@ def licenses(project: Path) -> str:
 
 def files(project: Path) -> Iterator[Path]:
     """Yield the project's files that go into the course archive."""
-    for name in ("book/__init__.py", "book/_compat.py", "pyproject.toml"):
+    for name in ("book/__init__.py", "pyproject.toml"):
         yield project / name
     for name in ("__init__.py", "import_graph.py"):
         yield project / "book/tooling" / name

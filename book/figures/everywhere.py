@@ -10,7 +10,6 @@ from autograder.catalog import GIVEN
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.runner.runs import Runner, Settings, Test
 from autograder.verdict import Verdict
-from book._compat import accept_released_programs, current_path
 from book.figures.runs import PROGRAMS
 
 INFRASTRUCTURES = {  # label -> (host, clock)
@@ -48,7 +47,7 @@ def everywhere(
 
 def judged(place: str, scenarios: Mapping[str, Test], root: Path) -> dict[str, Verdict | None]:
     """Return each scenario's verdict on one infrastructure, or None where it is unsupported."""
-    settings = Settings(current_path(root), GIVEN, *INFRASTRUCTURES[place])
+    settings = Settings(root, GIVEN, *INFRASTRUCTURES[place])
     if settings.clock == "virtual":
         return judged_by(settings, scenarios)
     with ThreadPoolExecutor(1) as executor:  # a notebook's thread already runs an event loop
@@ -67,6 +66,6 @@ def judged_by(settings: Settings, scenarios: Mapping[str, Test]) -> dict[str, Ve
 def verdict_of(runner: Runner, scenario: Test) -> Verdict | None:
     """Return a scenario's verdict, or None if the runner does not support it."""
     try:
-        return runner.run_once(accept_released_programs(scenario), seed=1).verdict
+        return runner.run_once(scenario, seed=1).verdict
     except Unsupported:
         return None

@@ -17,7 +17,6 @@ from autograder.report.events.lanes import readable_names
 from autograder.report.page import MAX_EMBEDDED_EVENTS
 from autograder.report.render.html import ASSETS
 from autograder.testing import Cluster, Outcome, Verdict, run_test
-from book._compat import accept_released_programs, current_path
 from book.figures.page import Figure, assets, prose
 
 PROGRAMS = Path(__file__).resolve().parents[1] / "programs"
@@ -143,8 +142,7 @@ def run(
             under each node that has them, and each change where it happens.
         **names: Labels for clients and nodes instead of their class names: `c1="customer"`.
     """
-    test = accept_released_programs(scenario)
-    outcome = run_test(test, current_path(root), seed=seed, host=host, states=bool(show))
+    outcome = run_test(scenario, root, seed=seed, host=host, states=bool(show))
     if not Path(root).resolve().is_relative_to(PROGRAMS):  # tasks would quote a reference solution
         parts = msgspec.structs.replace(parts_of(outcome.seen, outcome.failure), tasks="")
         failure = outcome.failure and msgspec.structs.replace(

@@ -15,7 +15,6 @@ A restarted node numbers its calls from ten million times its incarnation number
 to an earlier incarnation cannot match a new call.
 """
 
-from labs._compat import ALIASES
 from labs.node import direct_run
 from labs.node.disk import Disk, DiskFile
 from labs.node.errors import (
@@ -66,5 +65,4 @@ __all__ = [
     "handler",
 ]
 
-ALIASES.install()
 direct_run.explain_direct_run()

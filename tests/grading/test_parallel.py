@@ -18,8 +18,8 @@ import pytest
 
 from autograder.catalog import LABS, REPOSITORY
 from autograder.grading.grade import GradingRequest, exit_code
+from autograder.grading.notebook.check_run import RunnerProcess
 from autograder.grading.notebook.events import Checks, Decided, Ended, Planned
-from autograder.grading.notebook.live_checks import RunnerProcess
 from autograder.grading.tests import list_tests
 from autograder.verdict import Grade, Verdict
 from tests.helpers import write_root

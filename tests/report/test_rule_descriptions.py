@@ -10,6 +10,7 @@ import pytest
 
 from autograder.catalog import SUITES
 from autograder.cluster import rules
+from autograder.cluster.plan_keys import replay_key
 from autograder.cluster.rules import Rule, describe
 from autograder.suites.mapreduce.job import Job
 from autograder.testing import First, is_reply, is_request
@@ -114,4 +115,4 @@ def test_rule_descriptions() -> None:
 def test_a_fixed_delay_has_one_number_and_keeps_its_replay_key() -> None:
     description = rules.describe(rules.delay(10, 10))
     assert description == "messages are 10000 ms late"
-    assert rules.replay_key(description) == "messages are 10000 to 10000 ms late"
+    assert replay_key(description) == "messages are 10000 to 10000 ms late"

@@ -27,7 +27,7 @@ import pytest
 
 from autograder.catalog import LABS, REPOSITORY
 from autograder.course.grades.ledger import read_ledger
-from autograder.course.result_store import decode_record
+from autograder.course.runner.result_store import decode_record
 from autograder.course.settings.course_toml import included_tests, read_settings
 from autograder.course.submission_files import collect
 from autograder.course.submissions.batches import listed_batches

@@ -21,9 +21,9 @@ import msgspec
 import pytest
 
 from autograder.catalog import REPOSITORY
-from autograder.course.ledger import read_ledger
-from autograder.course.manifest import MANIFEST_FILE, read_manifest
-from autograder.course.result_store import decode_record
+from autograder.course.distribution.manifest import MANIFEST_FILE, read_manifest
+from autograder.course.grades.ledger import read_ledger
+from autograder.course.runner.result_store import decode_record
 from autograder.testing import Verdict, run_test
 from tests.course.classes import autograder, use_tiny_lock_suite
 from tests.services.store.test_commands import command

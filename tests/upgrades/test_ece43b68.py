@@ -113,17 +113,6 @@ def test_a_student_can_test_the_released_lab(data: Path) -> None:
     assert "3 passed" in run(directory, "pytest --seeds 1")
 
 
-def test_a_program_that_reads_a_game_s_screens_still_runs() -> None:
-    from autograder.play.replay import Request, replay
-    from autograder.play.screen import static_html
-
-    sent, ended = replay(Request("kv", [("put", "c1", "x", "<a>")], runs=True), SOLUTIONS)
-    assert "waiting" in static_html(sent.tree)
-    assert "succeeded" in static_html(ended.tree)
-    assert "<a>" not in static_html(ended.tree)
-    assert (ended.is_over, ended.undo) == (False, 1)
-
-
 def run_saved_game(file: Path, root: Path) -> Outcome:
     test = runpy.run_path(str(file))["test_my_game"]
     return run_test(test, root, seed=test.first_seed, host="inline")

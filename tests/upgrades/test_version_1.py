@@ -15,12 +15,11 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from autograder.course.handed_in import handed_in
-from autograder.course.one import digest
-from autograder.course.settings import apply, read_settings
-from autograder.course.store import Record, Store
-from autograder.course.submissions import Student, students_in
-from autograder.course.terms import Refused
+from autograder.course.errors import CourseError
+from autograder.course.runner.grade_one import hash_files
+from autograder.course.runner.result_store import Record, ResultStore
+from autograder.course.settings.course_toml import apply_weights, read_settings
+from autograder.course.submissions.students import Student, collect_submission, list_students
 from autograder.verdict import Grade
 from tests.course.classes import LOCK, autograder
 from tests.course.clone import LOCK_COURSE, Clone, copy_project
@@ -44,9 +43,9 @@ def kept(tmp_path: Path) -> Path:
 
 
 def records(folder: Path) -> dict[str, Record]:
-    store = Store(folder / "results" / "lock")
+    store = ResultStore(folder / "results" / "lock")
     found = {}
-    for student in students_in(folder / "submitted")[0]:
+    for student in list_students(folder / "submitted")[0]:
         record = store.read(student)
         assert record is not None
         found[student.name] = record
@@ -73,7 +72,10 @@ def test_a_store_has_its_entries_and_goes_on(kept: Path, storage: str) -> None:
 
 def test_a_hand_in_is_read_as_the_same_files(kept: Path) -> None:
     for name, record in records(kept).items():
-        assert digest(handed_in(kept / "submitted" / name, LOCK).files) == record.result.hand_in
+        assert (
+            hash_files(collect_submission(kept / "submitted" / name, LOCK).files)
+            == record.result.hand_in
+        )
 
 
 def test_a_record_is_read_whole_and_comes_to_the_same_points(kept: Path) -> None:
@@ -81,10 +83,14 @@ def test_a_record_is_read_whole_and_comes_to_the_same_points(kept: Path) -> None
     with (kept / "results" / "lock" / "class.csv").open(encoding="utf-8", newline="") as table:
         said = {row["student"]: int(row["points"]) for row in csv.DictReader(table)}
     found = records(kept)
-    assert {n: apply(settings, r.result.grade).labs[0].points for n, r in found.items()} == POINTS
+    assert {
+        n: apply_weights(settings, r.result.grade).labs[0].points for n, r in found.items()
+    } == POINTS
     assert said == POINTS
-    for student in students_in(kept / "submitted")[0]:
-        data = msgspec.json.decode(Store(kept / "results" / "lock").file(student).read_bytes())
+    for student in list_students(kept / "submitted")[0]:
+        data = msgspec.json.decode(
+            ResultStore(kept / "results" / "lock").file(student).read_bytes()
+        )
         assert lost(data, msgspec.to_builtins(found[student.name])) == []
 
 
@@ -101,10 +107,10 @@ def test_a_verdict_is_read_whole(kept: Path) -> None:
 
 
 def test_a_record_of_a_later_version_is_refused_and_kept(tmp_path: Path) -> None:
-    store, student = Store(tmp_path), Student(EVE, tmp_path / EVE)
+    store, student = ResultStore(tmp_path), Student(EVE, tmp_path / EVE)
     later = b'{"format": 2, "students": ["eve"]}'
     store.file(student).write_bytes(later)
-    with pytest.raises(Refused, match="has format 2, and this version reads up to 1"):
+    with pytest.raises(CourseError, match="has format 2, and this version reads up to 1"):
         store.read(student)
     assert store.file(student).read_bytes() == later
 

@@ -47,7 +47,7 @@ force-to-top = ["labs.node"] # if you run a file directly, this import finds the
 
 def ruff_settings() -> str:
     """Return the text of `RUFF_FILE`. It covers every lab, so adding a lab does not change it."""
-    provided = ["__init__.py", "_compat.py", "node/**", f"*/{STUDENT_DIR}/**", *provided_files()]
+    provided = ["__init__.py", "node/**", f"*/{STUDENT_DIR}/**", *provided_files()]
     excluded = [
         "*.ipynb",
         "*.md",

@@ -6,7 +6,7 @@ _MYPY = """\
 mypy_path = $MYPY_CONFIG_FILE_DIR/labs
 explicit_package_bases = True
 check_untyped_defs = True
-exclude = ^(autograder|labs/node|labs/_compat.py|labs/__init__.py)
+exclude = ^(autograder|labs/node|labs/__init__.py)
 
 # The course's own code, and libraries that the environment of mypy may lack.
 [mypy-autograder.*,labs.*]
@@ -18,7 +18,7 @@ ignore_missing_imports = True
 
 _PYRIGHT = """\
 {
-  "exclude": ["autograder", "labs/node", "labs/_compat.py", "**/.*", "**/*.ipynb"],
+  "exclude": ["autograder", "labs/node", "**/.*", "**/*.ipynb"],
   "extraPaths": ["labs"]
 }
 """

@@ -7,8 +7,10 @@ from random import Random
 import msgspec
 import pytest
 
+from autograder.catalog import REPOSITORY
 from autograder.cluster import rules
 from autograder.cluster.network import decode_wire
+from autograder.cluster.plan_keys import RULE_DESCRIPTIONS, replay_key
 from autograder.cluster.replay import CountingRandom, MessageNamer
 from autograder.cluster.replay_plan import Plan, parse_plan
 from autograder.cluster.trace import Message
@@ -58,9 +60,15 @@ def test_message_keeps_its_name_when_others_are_removed() -> None:
     assert named(early, put, answer % 9) == named(sooner, answer % 2) != named(early, answer % 1)
 
 
+def test_every_reworded_rule_description_is_still_in_use() -> None:
+    paths = (REPOSITORY / "autograder").rglob("*.py")
+    source = "".join(path.read_text(encoding="utf-8") for path in paths if path.stem != "plan_keys")
+    assert [phrase for phrase in RULE_DESCRIPTIONS if phrase not in source] == []
+
+
 def test_rewording_a_scoped_rule_keeps_released_plans_valid() -> None:
     description = rules.describe(rules.only(rules.lose(0.1), {"n1"}))
-    assert rules.replay_key(description) == "of n1: 10 % of messages are lost"
+    assert replay_key(description) == "of n1: 10 % of messages are lost"
 
 
 def message_of(line: bytes) -> Message:

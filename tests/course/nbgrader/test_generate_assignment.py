@@ -38,16 +38,17 @@ def region(name: str, text: str) -> str:
 
 def handed_out(course: Path, assignment: str, **options: bool) -> list[str]:
     """Run `nbgrader generate_assignment --no-db`, and return the sources of the released cells."""
+    from nbgrader.converters import GenerateAssignment
     from nbgrader.coursedir import CourseDirectory
+    from nbgrader.preprocessors import SaveCells
     from traitlets.config import Config
 
-    from autograder.course.nbgrader.config import ASSIGNMENT_PREPROCESSORS
     from autograder.course.nbgrader.generate_assignment import HandOut
 
     config = Config()
     config.CourseDirectory.source_directory = "labs"
     config.GenerateAssignment.preprocessors = [
-        x for x in ASSIGNMENT_PREPROCESSORS if "SaveCells" not in x
+        each for each in GenerateAssignment.preprocessors.default() if each is not SaveCells
     ]
     directory = CourseDirectory(root=str(course), assignment_id=assignment, config=config)
     HandOut(coursedir=directory, config=config, no_database=True, **options).start()

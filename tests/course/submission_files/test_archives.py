@@ -13,8 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.course.nbgrader.jobs import read_answers
-from autograder.course.submission_files import contents, directory
+from autograder.course.submission_files import collect, contents, directory
 from autograder.grading.validation import SIZE_LIMIT
 from tests.course.submission_files.helpers import (
     CLERK,
@@ -274,4 +273,4 @@ def test_written_answers_are_found_in_archives_and_older_formats(tmp_path: Path)
         tmp_path,
         {"kv.ipynb": json_of({"cells": []}), "a.zip": zipped({"kv.ipynb": json_of(older)})},
     )
-    assert read_answers(tmp_path, LAB, ["why", "how"]) == {"why": "why"}
+    assert collect(tmp_path, LAB).answers == {"why": "why"}
