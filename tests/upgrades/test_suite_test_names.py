@@ -4,14 +4,17 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from autograder.catalog import LABS
 from autograder.course.settings.course_toml import parse_settings
 from autograder.grading import selection
 
 # Each line has a lab and one of its tests.
-NAMES = Path(__file__).with_suffix(".txt")
+NAMES = Path(__file__).with_name("suite_test_names.txt")
 
 
+@pytest.mark.slow
 def test_every_released_test_name_is_accepted() -> None:
     for lab, test in map(str.split, NAMES.read_text(encoding="utf-8").splitlines()):
         assert selection.tests_named(LABS[lab], test), f"{lab} has no {test}"
