@@ -98,7 +98,6 @@ def _require_address() -> None:
 
 def _with_address(page: Path, repository: str, note: str) -> str:
     text = _replaced(page, r"^(Replace `URL` with|The course's repository is) .*", note)
-    text = re.sub(r"pip install \. +# without a clone: ", "", text)
     return re.sub(r"git\+[^\s`]+", f"git+{repository}", text)
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY
-from autograder.cluster import cluster, disk, state_log, transcript
+from autograder.cluster import disk, simulation, state_log, transcript
 from autograder.cluster.hosts import quotas, watchdog
 from autograder.cluster.runner import runs, task_report
 from autograder.course.distribution import export
@@ -50,7 +50,7 @@ ENFORCED = {
     "Characters printed": limits.OUTPUT,
     "Virtual time": runs.TIME_LIMIT,
     "Real time, with": runs.WALL_LIMIT,
-    "Real time for a node to start": cluster.START_LIMIT,
+    "Real time for a node to start": simulation.START_LIMIT,
     "Events": runs.EVENT_LIMIT,
     "Data that nodes send": quotas.MAX_REPORT_BYTES,
     "Total size of the files": quotas.MAX_STORED_BYTES,

@@ -54,7 +54,7 @@ def test_address_can_be_set_and_changed():
     assert f"]({book})" in files()["README.md"]
     assert yaml.safe_load(files()["CITATION.cff"])["repository-code"] == repository
     main(["address", URL])
-    assert f"\npip install git+{URL}\n" in files()["README.md"]
+    assert f"`pip install git+{URL}`" in files()["README.md"]
     assert not any("URL" in files()[page] for page in PAGES)
     assert not any("/NAME" in text for text in files().values())
 
