@@ -19,7 +19,13 @@ import pytest
 
 _PLUGIN = "autograder.plugin"
 _GIVEN = Path(__file__).with_name("labs")
-_API = {"autograder.testing", "autograder.cluster", "autograder.suites", _PLUGIN}
+_API = {
+    "autograder.testing",
+    "autograder.testkit",
+    "autograder.cluster",
+    "autograder.suites",
+    _PLUGIN,
+}
 _SIGNATURES = {"autograder": "cluster/hosts", "labs": "node/hosts"}  # in every release
 _FLAGS = ("--own-layers", "--nbval", "--nbval-lax")  # these take no value
 _PROJECT_FILES = ("pyproject.toml", "setup.py", "setup.cfg", "pytest.ini", "tox.ini", ".git")
@@ -63,7 +69,7 @@ def pytest_load_initial_conftests(
 def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectReport | None:
     """Reject the tests of an own lab that the run did not select, because they cannot start its nodes."""
     if type(collector) is pytest.Module and collector.config.pluginmanager.has_plugin(_PLUGIN):
-        from autograder.catalog import LABS
+        from autograder.base.catalog import LABS
 
         for lab in _own_labs(collector.path):
             if lab.name not in LABS:

@@ -16,7 +16,7 @@ import tomllib
 from pathlib import Path
 
 PROJECT, README, CITATION = Path("pyproject.toml"), Path("README.md"), Path("CITATION.cff")
-VERSION, CHANGELOG = Path("autograder/version.py"), Path("CHANGELOG.md")
+VERSION, CHANGELOG = Path("autograder/base/version.py"), Path("CHANGELOG.md")
 INSTALL = Path("docs/install.md")
 # An address goes into shell commands and Markdown unquoted, and must not contain a password.
 ADDRESS = re.compile(r"https?://[\w.-]+(:\d+)?(/[\w.~%/-]*)?", re.ASCII)

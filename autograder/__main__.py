@@ -8,11 +8,11 @@ from typing import Any
 
 import click
 
-from autograder.catalog import LabError, MissingSuite
+from autograder.base.catalog import LabError, MissingSuite
+from autograder.base.garbage import collect_less_often
+from autograder.base.shell import WINDOWS, escape_unencodable_output
+from autograder.base.version import current_version
 from autograder.cli.lazy_group import SectionedGroup
-from autograder.garbage import collect_less_often
-from autograder.shell import WINDOWS, escape_unencodable_output
-from autograder.version import current_version
 
 # The commands by audience, in the order of `--help` and of the book's command reference.
 SECTIONS = {

@@ -24,13 +24,16 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, LabError
+from autograder.base.catalog import GIVEN, LABS, LabError
+from autograder.base.garbage import collect_less_often
+from autograder.base.own_labs import lab_of_test, register
+from autograder.base.verdict import TROUBLE
+from autograder.base.version import current_version
 from autograder.cluster.hosts.machine import trouble_behind
 from autograder.cluster.network_profile import describe_quiet_seed
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.runs import CLOCKS
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
-from autograder.garbage import collect_less_often
 from autograder.grading.cluster_fixture import cluster as cluster
 from autograder.grading.cluster_fixture import coroutine_of, is_cluster_test
 from autograder.grading.cluster_runs import run_cluster_test
@@ -57,9 +60,6 @@ from autograder.grading.suite_session import SESSION_KEY
 from autograder.grading.suite_session import suite_session as suite_session
 from autograder.grading.sweep.sweeps import CORES_HELP, SEEDS_HELP, Sweeps
 from autograder.grading.task_warnings import TaskWarnings
-from autograder.own_labs import lab_of_test, register
-from autograder.verdict import TROUBLE
-from autograder.version import current_version
 from labs.node.hosts.shared_interpreter import DebuggerQuit
 
 _DEFAULT_HOST = "process" if CAN_FORK else "inline"

@@ -1,4 +1,4 @@
-# The pages, by subject. The build moves the main path's pages (autograder/main_path.py) to the front.
+# The pages, by subject. The build moves the main path's pages (autograder/base/main_path.py) to the front.
 # The chapters that remain in these parts are the extras.
 format: jb-book
 root: intro

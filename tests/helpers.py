@@ -10,7 +10,7 @@ from pathlib import Path
 from textwrap import dedent
 from unittest.mock import patch
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.cluster.hosts.zygote import Zygotes
 from autograder.cluster.network_profile import NetworkProfile, seed_for_run
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test

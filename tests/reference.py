@@ -20,7 +20,8 @@ from unittest.mock import patch
 
 import pytest
 
-from autograder.catalog import own_files
+from autograder.base.catalog import own_files
+from autograder.base.verdict import Verdict
 from autograder.cluster.network import Network
 from autograder.cluster.runner.decorators import fallback_of
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
@@ -29,7 +30,6 @@ from autograder.grading.suite_session import suite_session, worker_cpu
 from autograder.suites.seeds import LONG
 from autograder.suites.support.marks import needs_processes
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests import reference_runs
 from tests.helpers import first_difference, recording
 from tests.mutants.runner import HybridRunner

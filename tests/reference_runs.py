@@ -16,10 +16,10 @@ from unittest.mock import patch
 
 import msgspec
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.project import metadata_path
 from autograder.cluster.scheduler import Scheduler
 from autograder.cluster.trace import Trace
-from autograder.project import metadata_path
 
 SOLUTIONS = REPOSITORY / "solutions"
 

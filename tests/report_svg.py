@@ -11,7 +11,7 @@ import shutil
 
 from rich.console import Console
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.grading.grade import GradingRequest, grade
 from autograder.report import terminal

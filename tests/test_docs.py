@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
-from autograder.main_path import MAIN_LABS
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.main_path import MAIN_LABS
 
 DOCS = REPOSITORY / "docs"
 PAGES = [

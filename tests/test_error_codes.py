@@ -6,15 +6,15 @@ from pathlib import Path
 
 import pytest
 
-from autograder import error_codes, own_labs
-from autograder.catalog import BUILT_IN, LABS, REPOSITORY, SUITES
-from autograder.error_codes import ErrorTable
+from autograder.base import error_codes, own_labs
+from autograder.base.catalog import BUILT_IN, LABS, REPOSITORY, SUITES
+from autograder.base.error_codes import ErrorTable
+from autograder.base.verdict import TestVerdict, Verdict
 from autograder.grading.notebook import demos
 from autograder.report.diagram_files import failure_scene
 from autograder.report.events.timeline import build_events
-from autograder.suites.support.requests import invoke
+from autograder.suites.support.operations.requests import invoke
 from autograder.testing import Cluster
-from autograder.verdict import TestVerdict, Verdict
 from tests.helpers import run_on, write_root
 
 CLERK = """

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 PRIVATE = (
     "secret-of-autumn",

@@ -15,11 +15,11 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.member import Member
 from autograder.cluster.rules import duplicate, reorder_replies, unreliable
 from autograder.cluster.runner.runs import Outcome
-from autograder.verdict import Verdict
 from labs.node import Unavailable
 from tests.helpers import run_on, runner
 

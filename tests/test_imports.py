@@ -10,7 +10,7 @@ from pathlib import Path
 import grimp
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY, own_files
+from autograder.base.catalog import LABS, REPOSITORY, own_files
 from book.tooling.import_graph import (
     SOLUTION_DIRS,
     SOURCE_DIRS,

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.cluster import disk, simulation, state_log, transcript
 from autograder.cluster.hosts import quotas, watchdog
 from autograder.cluster.runner import runs, task_report

@@ -15,7 +15,7 @@ from markdown_it import MarkdownIt
 from markdown_it.token import Token
 from mdit_py_plugins.colon_fence import colon_fence_plugin
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 TITLES = ("Hint: a question", "Hint: the idea", "Hint: an outline")
 CHECK = re.compile(r"^check\(", re.MULTILINE)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from autograder.text_files import NotText, decode_text, floats_to_ints, parse_toml
+from autograder.base.text_files import NotText, decode_text, floats_to_ints, parse_toml
 
 TEXT = "# für alle\nseeds = 1\n"
 ENCODINGS = ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"]

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.sandbox import SANDBOX_LEVELS
 from tests.helpers import SHARED_RUNNERS
 from tests.tiers import FAST, FAST_FILES, PARTS, SLOW_PATHS, sampled

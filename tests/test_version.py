@@ -13,10 +13,10 @@ from click.testing import CliRunner
 from packaging.version import Version
 
 from autograder.__main__ import autograder
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.version import SERIES, STAMP_FILE, current_version, version_of
 from autograder.course.distribution.export import exported_bytes
 from autograder.grading import provenance, source_warnings
-from autograder.version import SERIES, STAMP_FILE, current_version, version_of
 
 TEMPLATE = {"commit": "$Format:%ct %H tag: %(describe:tags=true,match=v[0-9]*.[0-9]*.[0-9]*)$"}
 needs_git = pytest.mark.skipif(not shutil.which("git"), reason="Git is not installed")
@@ -70,11 +70,11 @@ def version_of_all_copies(clone: Path) -> str:
 def test_versions_increase_across_releases_in_every_copy(
     clone: Path, monkeypatch: pytest.MonkeyPatch, annotation: tuple[str, ...]
 ) -> None:
-    monkeypatch.setattr("autograder.version.SERIES", "0.3")
+    monkeypatch.setattr("autograder.base.version.SERIES", "0.3")
     versions = ["0.1.0", "0.2.20261226205649+gca305d57", "0.3.20261230023606+g2e497e52"]
     versions += ["0.3.20270101091220+gba1f809d", version_of_all_copies(clone)]
     for release in ("1.0.0", "1.0.1"):
-        monkeypatch.setattr("autograder.version.SERIES", release)
+        monkeypatch.setattr("autograder.base.version.SERIES", release)
         git(clone, "commit", "--allow-empty", "-m", "Release")
         git(clone, "tag", *annotation, f"v{release}")
         git(clone, "tag", "-m", "An instructor's tag", f"autumn-{release}")
@@ -88,7 +88,7 @@ def test_versions_increase_across_releases_in_every_copy(
 @needs_git
 @pytest.mark.parametrize("ref", ["tag v9.0.0", "tag v1.0.0-rc", "tag 1.0.0", "branch v1.0.0"])
 def test_other_refs_make_no_release(clone: Path, monkeypatch: pytest.MonkeyPatch, ref: str) -> None:
-    monkeypatch.setattr("autograder.version.SERIES", "1.0.0")
+    monkeypatch.setattr("autograder.base.version.SERIES", "1.0.0")
     git(clone, *ref.split())
     assert version_of_all_copies(clone).startswith("1.0.0.20270102020405+g")
 

@@ -12,8 +12,8 @@ import pytest
 from click.testing import CliRunner
 
 from autograder import __main__ as entry_point
-from autograder import shell
-from autograder.catalog import REPOSITORY
+from autograder.base import shell
+from autograder.base.catalog import REPOSITORY
 from autograder.cli import grade, grade_sandbox
 from autograder.cluster.hosts import posix_files
 
@@ -32,8 +32,8 @@ for owner, names in {
     for name in names.split():
         vars(owner).pop(name, None)
 
-import autograder.shell
-autograder.shell.WINDOWS = True
+import autograder.base.shell
+autograder.base.shell.WINDOWS = True
 import autograder.cluster.runner.cpu_affinity
 autograder.cluster.runner.cpu_affinity.CAN_FORK = False
 

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 
 FAST = "not slow"
 # Files under tests/, and directories without their subdirectories. The fast tier does not even

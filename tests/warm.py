@@ -10,7 +10,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.course.fork_server import run_python
 
 # These plugins are disabled even where there is no pytest configuration.

@@ -13,9 +13,9 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from autograder.failure import Rule
+    from autograder.base.failure import Rule
 
-REPOSITORY = Path(__file__).resolve().parents[1]
+REPOSITORY = Path(__file__).resolve().parents[2]
 SUITES = REPOSITORY / "autograder" / "suites"
 GIVEN = REPOSITORY / "labs"  # the provided files and the stubs
 DEFAULT_CAP = 80  # the `safety_cap` of a course that sets none
@@ -118,7 +118,7 @@ class Lab:
         Raises:
             MissingSuite: If the lab was not handed out.
         """
-        from autograder.failure import Rule  # msgspec is slow to import
+        from autograder.base.failure import Rule  # msgspec is slow to import
 
         if self.has_suite and not (self.suite_dir / "requirements.py").is_file():
             return []
@@ -142,7 +142,7 @@ class Lab:
 
     def load(self, path: Path) -> ModuleType:
         """Import a test module that an instructor wrote for the lab."""
-        from autograder.directory_import import load  # slow to import
+        from autograder.base.directory_import import load  # slow to import
 
         return load(path, self.suite_dir if self.directory else None)
 
@@ -172,10 +172,10 @@ def apps() -> list[Path]:
 def diagram_modules() -> dict[str, str]:
     """Return, by lab, the name of the module that adds the lab's own detail to message diagrams."""
     return {
-        lab: f"autograder.suites.{lab}.{module.replace('/', '.')}"
+        lab: f"autograder.suites.{lab}.pictures.{module.replace('/', '.')}"
         for lab in BUILT_IN
         for module in ("diagram", "diagram/timeline")
-        if (SUITES / lab / f"{module}.py").is_file()
+        if (SUITES / lab / "pictures" / f"{module}.py").is_file()
     }
 
 

@@ -23,7 +23,7 @@ from contextvars import ContextVar
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.catalog import LABS, SUITES, Lab
+from autograder.base.catalog import LABS, SUITES, Lab
 from labs.node.errors import RPCError
 
 # The codes that checks and fakes use. They are not read from `labs/`, so that an edited or missing file

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
 
 # The warm-up consists of the first two challenges of a lab that is otherwise an extra.
 WARM_UP, WARM_UP_PAGE, WARM_UP_LAB = "warm-up", "gossip_begin", "gossip"

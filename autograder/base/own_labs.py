@@ -20,7 +20,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import BUILT_IN, LABS, Lab, LabError
+from autograder.base.catalog import BUILT_IN, LABS, Lab, LabError
 
 ADDED_DIR = "added-labs"  # in a course
 HIDDEN_DIR = "hidden"  # in a source or an added lab

@@ -6,12 +6,12 @@ import sys
 from importlib.machinery import PathFinder
 from pathlib import Path
 
-from autograder.catalog import GIVEN, REPOSITORY
-from autograder.shell import quote, quote_path
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.shell import quote, quote_path
 
 METADATA_FILES = ("LICENSE", "pyproject.toml", "requirements.txt")
 ENTRY_MODULE = "pytest_distributed_systems_course.py"  # beside the packages in every installation
-METADATA_DIR = Path(__file__).with_name("_metadata")
+METADATA_DIR = REPOSITORY / "autograder" / "_metadata"
 
 
 def metadata_path(name: str) -> Path:

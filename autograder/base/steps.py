@@ -12,7 +12,7 @@ from typing import Literal, get_args
 
 import msgspec
 
-from autograder.catalog import Lab, LabError
+from autograder.base.catalog import Lab, LabError
 
 STEPS_FILE = "steps.json"  # in each built-in lab's directory
 Mode = Literal["guided", "design"]

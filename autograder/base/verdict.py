@@ -10,7 +10,7 @@ import enum
 
 import msgspec
 
-from autograder.failure import Failure, Frame, Kind
+from autograder.base.failure import Failure, Frame, Kind
 
 FORMAT = 1  # the version of the JSON format; a file without `format` has this version
 # The starts of the evidence for a `RunStatus`. Older verdicts have only these, so they must not change.

@@ -25,7 +25,7 @@ _GIT_TIMEOUT = 30.0  # seconds
 @functools.cache
 def current_version() -> str:
     """Return the version of the running code."""
-    return version_of(Path(__file__).resolve().parents[1])
+    return version_of(Path(__file__).resolve().parents[2])
 
 
 def version_of(project: Path) -> str:

@@ -22,6 +22,8 @@ Example:
     'FAIL'
 """
 
+from autograder.base.error_codes import MAYBE
+from autograder.base.verdict import Verdict
 from autograder.checkers.check import check
 from autograder.checkers.finding import Dependency, Finding, InvalidHistory, Judgement
 from autograder.checkers.history import History, Operation
@@ -33,8 +35,6 @@ from autograder.checkers.models.lock import Lock
 from autograder.checkers.models.registers import CasRegister, Register
 from autograder.checkers.models.versioned_store import VersionedStore
 from autograder.checkers.transactions import judge_transactions
-from autograder.error_codes import MAYBE
-from autograder.verdict import Verdict
 
 __all__ = [
     "MAYBE",

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import combinations
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.conflict import DoesNotApply
 from autograder.checkers.explanations import explain_counterexample
 from autograder.checkers.finding import Finding, InvalidHistory
@@ -23,7 +24,6 @@ from autograder.checkers.minimize import (
 from autograder.checkers.model import VARIADIC, Model
 from autograder.checkers.search import Search
 from autograder.checkers.timeline import Subhistory, Timeline, timeline
-from autograder.verdict import Verdict
 
 DEFAULT_BUDGET = 500_000  # the default budget of search states, shared by all subhistories
 _FIRST_ROUND_STATES = 1_000  # the states per subhistory in the first round

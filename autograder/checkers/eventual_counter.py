@@ -10,13 +10,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from autograder.base.verdict import Verdict
+from autograder.base.wording import counted
 from autograder.checkers.calls import is_open, succeeded
 from autograder.checkers.eventual_set import failed_final_read
 from autograder.checkers.explanations import at
 from autograder.checkers.finding import Finding, Judgement, fail
 from autograder.checkers.history import History, Operation
-from autograder.checkers.labels import counted
-from autograder.verdict import Verdict
 
 _MAX_LISTED = 5  # the maximum number of operations of each kind in the evidence
 

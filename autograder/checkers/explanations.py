@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple, Protocol
 
+from autograder.base.error_codes import error_name
 from autograder.checkers.history import Operation, short
 from autograder.checkers.model import Model
-from autograder.error_codes import error_name
 
 _MAX_LISTED = 6  # the maximum number of operations that a message lists
 _NO_WAIT = 1  # microseconds by which a cluster separates a response from an immediate invocation

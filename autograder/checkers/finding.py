@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.history import Operation
-from autograder.verdict import Verdict
 
 
 class InvalidHistory(ValueError):

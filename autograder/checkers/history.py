@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.error_codes import error_name
+from autograder.base.error_codes import error_name
 from labs.node.errors import CallTimeout
 
 

@@ -1,19 +1,18 @@
-"""Short descriptions of operations, values and times for diagrams and reports."""
+"""Short descriptions of operations for diagrams and reports."""
 
 from __future__ import annotations
 
 import reprlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import Any
 
 import msgspec
 
+from autograder.base.error_codes import current_table
+from autograder.base.sanitize import block, line
+from autograder.base.wording import MAX_VALUE, format_value, safe_repr
 from autograder.checkers.history import Operation
-from autograder.error_codes import current_table
-from autograder.sanitize import block, line
 
-_MAX_VALUE = 24  # characters in a key or value
-_MAX_LIST = 44  # characters in a list
 SHORT_VERSION, LONG_VERSION = " @", ", version "  # prefixes of a version number
 NO_REPLY = "no reply: may have happened or not"
 
@@ -23,8 +22,7 @@ _MAX_MICRO_OPS = 8  # reads and writes listed for a transaction
 _LIST_TAIL = 3  # elements shown at the end of a long list
 _MAX_FULL = 300  # characters in an argument or result in `describe_in_full`
 
-_short_repr, _full_repr = reprlib.Repr(), reprlib.Repr()
-_short_repr.maxstring = _short_repr.maxother = _short_repr.maxlong = 2 * _MAX_VALUE
+_full_repr = reprlib.Repr()
 _full_repr.maxstring = _full_repr.maxother = _full_repr.maxlong = _MAX_FULL
 
 
@@ -62,7 +60,7 @@ def format_arguments(operation: Operation) -> list[str]:
 
 def operation_name(operation: Operation) -> str:
     """Return an operation's display name."""
-    return _DISPLAY_NAMES.get(operation.name, line(operation.name, _MAX_VALUE))
+    return _DISPLAY_NAMES.get(operation.name, line(operation.name, MAX_VALUE))
 
 
 def describe_micro_ops(operation: Operation) -> list[str]:
@@ -134,70 +132,24 @@ def format_result(found: Any, of: str = SHORT_VERSION) -> str:
             return format_value(found)
 
 
-def format_value(thing: Any) -> str:
-    """Format a key or value, truncating a long one. A string is quoted unless it is a single word."""
-    if isinstance(thing, str) and thing.isidentifier() and len(thing) <= _MAX_VALUE:
-        return line(thing, _MAX_VALUE)
-    if isinstance(thing, str) and thing[:_MAX_VALUE].isascii() and thing[:_MAX_VALUE].isalnum():
-        return line(thing, _MAX_VALUE)
-    if isinstance(thing, str) and len(thing) > _MAX_VALUE:
-        return f"{line(_safe_repr(thing[: _MAX_VALUE - 3], _short_repr)[:-1], _MAX_VALUE - 2)}…'"
-    return line(
-        _safe_repr(thing, _short_repr), _MAX_LIST if isinstance(thing, list) else _MAX_VALUE
-    )
-
-
 def describe_in_full(operation: Operation) -> str:
     """Describe a call and its outcome on two lines, with higher length limits than `describe`."""
-    args = ", ".join(_safe_repr(arg, _full_repr) for arg in operation.args[:8])
-    call = f"{line(operation.name, _MAX_VALUE)}({block(args, 2 * _MAX_FULL)})"
+    args = ", ".join(safe_repr(arg, _full_repr) for arg in operation.args[:8])
+    call = f"{line(operation.name, MAX_VALUE)}({block(args, 2 * _MAX_FULL)})"
     if operation.returned is None or operation.error is not None:
         return f"{call}\n{describe_outcome(operation)}"
-    return f"{call}\n{block(_safe_repr(operation.result, _full_repr), _MAX_FULL)}"
-
-
-def _safe_repr(value: Any, formatter: reprlib.Repr) -> str:
-    """Return a `repr` of bounded length, without raising."""
-    try:
-        return formatter.repr(value)
-    except Exception:  # a broken `__repr__`, or an integer with too many digits to print
-        return f"a {type(value).__name__}"
+    return f"{call}\n{block(safe_repr(operation.result, _full_repr), _MAX_FULL)}"
 
 
 def key_of(operation: Operation) -> str:
     """Return an operation's first argument if it is a string, or else ""."""
     first = operation.args[0] if operation.args else None
-    return line(first, _MAX_VALUE) if isinstance(first, str) else ""
+    return line(first, MAX_VALUE) if isinstance(first, str) else ""
 
 
 def key_in(body: Mapping[str, Any]) -> str:
     """Return the key or else the shard that a message body refers to, or "" if there is neither."""
     key, shard = body.get("key"), body.get("shard")
     if isinstance(key, str):
-        return line(key, _MAX_VALUE)
+        return line(key, MAX_VALUE)
     return f"shard {shard}" if isinstance(shard, int) else ""
-
-
-def format_time(micros: float) -> str:
-    """Format microseconds as seconds with three to six decimals: `0.020 s`, `0.0125 s`."""
-    whole, _, digits = f"{micros / 1e6:.6f}".partition(".")
-    return f"{whole}.{digits[:3]}{digits[3:].rstrip('0')} s"
-
-
-def format_duration(micros: float) -> str:
-    """Format microseconds in a suitable unit: `275 µs`, `26.5 ms`, `2.1 s`."""
-    for unit, size in (("s", 1e6), ("ms", 1e3)):
-        if micros >= size:
-            return f"{micros / size:.3g} {unit}"
-    return f"{micros:.0f} µs"
-
-
-def join_names(names: Sequence[str]) -> str:
-    """Join one or more names as in "a, b and c"."""
-    *others, last = names or [""]
-    return f"{', '.join(others)} and {last}" if others else last
-
-
-def counted(number: int, thing: str) -> str:
-    """Return a number followed by a singular or plural noun: `1 event`, `2,000 events`."""
-    return f"{number:,} {thing}{'' if number == 1 else 's'}"

@@ -8,13 +8,13 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.calls import calls_of, is_open, succeeded
 from autograder.checkers.conflict import Conflict
 from autograder.checkers.history import Operation
 from autograder.checkers.model import Model, Outcome, membership_test
 from autograder.checkers.search import Result, Search
 from autograder.checkers.timeline import Subhistory
-from autograder.verdict import Verdict
 
 DEFAULT_EFFORT = 100_000  # the total number of operations that minimization may try
 _SMALL_SUBHISTORY = 50  # in a larger subhistory, relaxed operations may take effect repeatedly

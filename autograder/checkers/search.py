@@ -14,12 +14,12 @@ import gc
 import sys
 from typing import NamedTuple
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.calls import calls_of
 from autograder.checkers.history import Operation
 from autograder.checkers.model import Model, State
 from autograder.checkers.search_space import Node, SearchSpace
 from autograder.checkers.timeline import Subhistory
-from autograder.verdict import Verdict
 
 Trail = tuple[Node, "Trail"] | None  # the path to a node as a linked list, last node first
 _COMPARED_NODES = 16  # the earlier nodes to compare with; a limit keeps the cost per node constant

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable
 from typing import Any
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.calls import succeeded
 from autograder.checkers.explanations import at
 from autograder.checkers.finding import Finding, Judgement, fail
 from autograder.checkers.history import History, Operation, short
-from autograder.verdict import Verdict
 
 _MAX_LISTED = 10  # the maximum number of duplicate IDs listed in the statistics
 

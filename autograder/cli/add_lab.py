@@ -9,7 +9,8 @@ from tempfile import TemporaryDirectory
 
 import click
 
-from autograder.catalog import BUILT_IN, LabError
+from autograder.base.catalog import BUILT_IN, LabError
+from autograder.base.shell import display_path
 from autograder.cli.runtime import input_errors
 from autograder.cli.update import LABELS
 from autograder.course.authoring.drafts import build_draft, install
@@ -21,7 +22,6 @@ from autograder.course.nbgrader.config import require_supported_version
 from autograder.course.nbgrader.guard import CONFIG_FILE
 from autograder.course.settings.course_toml import SettingsError
 from autograder.course.stubs import StubsError
-from autograder.shell import display_path
 
 
 @click.command("add-lab")

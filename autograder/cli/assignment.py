@@ -7,12 +7,12 @@ from contextlib import contextmanager
 
 import click
 
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.cli.options import ASSIGNMENT, Command, directory_option, settings_option
 from autograder.cli.runtime import InputError
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import SettingsError
 from autograder.course.spreadsheets.csv_table import TableError
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 
 course_option = settings_option("the one used for grading, or course.toml")
 

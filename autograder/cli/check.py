@@ -11,6 +11,8 @@ from typing import Any
 
 import click
 
+from autograder.base.sanitize import MAX_EVIDENCE, line
+from autograder.base.verdict import Verdict
 from autograder.checkers.check import DEFAULT_BUDGET
 from autograder.checkers.histories.entries import MAX_HISTORY_BYTES, BadHistory, read_limited
 from autograder.checkers.histories.evidence_search import REGISTER_EFFORT, with_evidence, with_order
@@ -21,8 +23,6 @@ from autograder.checkers.minimize import DEFAULT_EFFORT
 from autograder.cli import check_output, exits
 from autograder.cli.options import Output, option_with_default
 from autograder.report.wrapping import wrap
-from autograder.sanitize import MAX_EVIDENCE, line
-from autograder.verdict import Verdict
 
 STDIO = Path("-")
 FORMAT = 1  # the version of the JSON report

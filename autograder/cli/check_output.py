@@ -7,6 +7,10 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from autograder.base.error_codes import ErrorTable, error_name
+from autograder.base.sanitize import MAX_EVIDENCE, line
+from autograder.base.verdict import Verdict
+from autograder.base.wording import counted
 from autograder.checkers import Operation
 from autograder.checkers.explanations import duration, explain_counterexample
 from autograder.checkers.histories.edn import Atom
@@ -16,11 +20,7 @@ from autograder.checkers.histories.operations import Record
 from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.steps import TXN
 from autograder.checkers.histories.values import brief, render
-from autograder.checkers.labels import counted
 from autograder.checkers.model import ABORTED, MISSING
-from autograder.error_codes import ErrorTable, error_name
-from autograder.sanitize import MAX_EVIDENCE, line
-from autograder.verdict import Verdict
 
 _MAX_LISTED = 20  # the maximum number of operations listed for an order or a counterexample
 _MAX_VALUE_LENGTH = 200  # the maximum length of a value, in characters

@@ -11,8 +11,9 @@ from pathlib import Path
 import click
 import msgspec
 
-from autograder.catalog import LABS, Lab
-from autograder.checkers.labels import counted
+from autograder.base.catalog import LABS, Lab
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.wording import counted
 from autograder.cli.grade_class import (
     class_secret,
     reporting_errors,
@@ -34,7 +35,6 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submissions.students import collect_with_dependencies, list_students
 from autograder.grading.locations import has_labs, lab_at, labs_in, nearest_solution_dir
 from autograder.grading.tests import list_tests
-from autograder.sanitize import MAX_SENTENCE, line
 
 _EXIT_FAILED, _EXIT_INTERRUPTED = 3, 130
 

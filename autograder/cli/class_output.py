@@ -9,8 +9,8 @@ from collections.abc import Iterable, Iterator, Sequence
 
 import click
 
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.report.wrapping import wrap
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 
 
 def echo(*messages: str) -> None:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import click
 
+from autograder.base.sanitize import MAX_EVIDENCE, line
 from autograder.cli.assignment import assignment_options, reporting_errors
 from autograder.cli.class_output import echo
 from autograder.course.errors import CourseError
@@ -18,7 +19,6 @@ from autograder.course.submissions import collection_times
 from autograder.course.submissions.import_log import updating_log
 from autograder.course.submissions.receipts import confirm_time, read_arrival, record_entry
 from autograder.course.submissions.students import Student, file_name
-from autograder.sanitize import MAX_EVIDENCE, line
 
 
 @click.command("confirm-time")

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import click
 
-from autograder.checkers.labels import counted
+from autograder.base.wording import counted
 from autograder.cli.options import directory_option
 from autograder.course.files import make_private, private_directory
 from autograder.exam.bank import TOPICS, Entry, entries

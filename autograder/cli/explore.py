@@ -13,7 +13,9 @@ from time import monotonic
 
 import click
 
-from autograder.catalog import own_files
+from autograder.base.catalog import own_files
+from autograder.base.shell import display_path, quote, quote_path
+from autograder.base.verdict import Verdict
 from autograder.cli.exits import RIGHT, UNDECIDED, WRONG, emit, exit_with
 from autograder.cli.options import Number, Output, option_with_default, solution_dir
 from autograder.cli.runtime import InputError, input_errors
@@ -23,8 +25,6 @@ from autograder.explorer.scenario import Scenario
 from autograder.explorer.simulator import SEED
 from autograder.grading.locations import locate_labs
 from autograder.report.wrapping import terminal_width, wrap
-from autograder.shell import display_path, quote, quote_path
-from autograder.verdict import Verdict
 from labs.node.hosts.load import split_program
 
 _EXIT_CODES = {Verdict.PASS: RIGHT, Verdict.FAIL: WRONG, Verdict.UNKNOWN: UNDECIDED}

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import click
 
-from autograder.checkers.labels import counted
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.wording import counted
 from autograder.cli.assignment import assignment_options, reporting_errors
 from autograder.cli.class_output import echo, grouped
 from autograder.cli.options import FOLDER
@@ -24,7 +25,6 @@ from autograder.course.lms.feedback import CANVAS, MOODLE, NOT_ENROLLED, Report,
 from autograder.course.lms.report import FILE_NAME, latest_uploads
 from autograder.course.lms.roster import read_roster
 from autograder.course.privacy import protect_course
-from autograder.sanitize import MAX_SENTENCE, line
 
 NEEDS_ATTENTION = 3
 _ALSO = " Also, "  # separates a report's problems

@@ -11,13 +11,13 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.histories import edn
 from autograder.checkers.history import Operation
 from autograder.maelstrom.results import completion_type
 from autograder.maelstrom.standalone import Trial
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
-from autograder.verdict import Verdict
 
 STORE = Path("store")  # where Maelstrom keeps all runs
 

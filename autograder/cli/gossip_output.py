@@ -11,11 +11,11 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
+from autograder.base.sanitize import MAX_EVIDENCE, block, line
 from autograder.checkers import labels
 from autograder.maelstrom.standalone import Trial
 from autograder.report.summary import confinement
 from autograder.report.wrapping import wrap
-from autograder.sanitize import MAX_EVIDENCE, block, line
 
 _STYLES = {True: "bold green", False: "bold red"}  # by the value of `valid`
 _VERDICT_WORDS = {True: "valid", False: "INVALID"}

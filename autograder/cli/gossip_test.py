@@ -16,6 +16,7 @@ import click
 from click.core import ParameterSource
 from rich.console import Console
 
+from autograder.base.text_files import NotText, decode_text
 from autograder.checkers.transactions import LEVELS
 from autograder.cli import exits
 from autograder.cli.gossip_files import as_json, draw_failure, output_directory, write_files
@@ -32,7 +33,6 @@ from autograder.maelstrom.options import BadOption, RunConfig
 from autograder.maelstrom.results import build_results, exit_code
 from autograder.maelstrom.standalone import run_workload
 from autograder.maelstrom.topology import TOPOLOGIES
-from autograder.text_files import NotText, decode_text
 
 _RECOVERY_TIME = 10.0  # seconds
 _MAX_TIME_LIMIT = 86_400.0  # seconds

@@ -19,7 +19,12 @@ from rich.progress import Progress as Bars
 from rich.table import Table
 from rich.text import Text
 
-from autograder.catalog import LABS, REPOSITORY, Lab, assignment_named
+from autograder.base.catalog import LABS, REPOSITORY, Lab, assignment_named
+from autograder.base.main_path import in_path_order, lab_label
+from autograder.base.own_labs import ADDED_DIR, register
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.shell import quote_path, relative_path
+from autograder.base.verdict import Grade, TestVerdict
 from autograder.cli.grade_sandbox import choose_sandbox, has_secret
 from autograder.cli.options import Output, option_with_default
 from autograder.cli.own_labs import is_path, own_lab_advice, register_own_labs
@@ -49,16 +54,11 @@ from autograder.grading.notebook.file_sync import counted_files, sync_warnings
 from autograder.grading.progress.stages import progress_of_run
 from autograder.grading.source_warnings import find_notices
 from autograder.grading.tests import list_tests
-from autograder.main_path import in_path_order, lab_label
-from autograder.own_labs import ADDED_DIR, register
 from autograder.report import terminal
 from autograder.report.diagram_files import figures_in
 from autograder.report.page import grade_page
 from autograder.report.short_report import ROWS, count_rows
-from autograder.sanitize import MAX_SENTENCE, line
-from autograder.shell import quote_path, relative_path
 from autograder.suites.seeds import SEEDS
-from autograder.verdict import Grade, TestVerdict
 
 _SEARCHES = 1  # the default of --minimize
 

@@ -13,6 +13,7 @@ from pathlib import Path
 import click
 from rich.console import Console
 
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.cli.class_output import grouped
 from autograder.cli.grade_class_output import (
     print_changes,
@@ -43,7 +44,6 @@ from autograder.course.settings.default_secret import DEFAULT_SECRET, with_secre
 from autograder.course.settings.grading_config import UNCONFINED, GradingConfig
 from autograder.course.submissions.students import Student, list_students
 from autograder.report.summary import confinement
-from autograder.sanitize import MAX_SENTENCE, line
 
 _EXIT_INTERRUPTED = 130
 sandbox_option = click.option(

@@ -20,7 +20,9 @@ from rich.progress import (
 from rich.progress import Progress as Bars
 from rich.text import Text
 
-from autograder.checkers.labels import counted
+from autograder.base.project import install_command
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
+from autograder.base.wording import counted
 from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.tables import CSV_FILE, WORKBOOK, ClassSummary
 from autograder.course.runner.batch import Progress
@@ -28,10 +30,8 @@ from autograder.course.runner.result_store import ResultStore
 from autograder.course.settings.grading_config import UNCONFINED, GradingConfig
 from autograder.course.spreadsheets.xlsx_writer import can_write
 from autograder.course.submissions.students import Student
-from autograder.project import install_command
 from autograder.report.summary import confinement
 from autograder.report.wrapping import wrap
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 
 _PROGRESS_STEP = 10  # students between progress lines, when there is no terminal for a bar
 

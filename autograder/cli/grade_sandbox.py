@@ -11,7 +11,7 @@ from pathlib import Path
 
 import click
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cli.runtime import InputError, input_errors
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.secret import PUBLIC, course_secret

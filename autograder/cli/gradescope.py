@@ -8,6 +8,7 @@ from pathlib import Path
 import click
 import msgspec
 
+from autograder.base.sanitize import MAX_EVIDENCE, line
 from autograder.cli.options import ASSIGNMENT, Output, settings_option
 from autograder.cli.runtime import input_errors
 from autograder.course.errors import CourseError
@@ -15,7 +16,6 @@ from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.gradescope.bundle import write_zip
 from autograder.course.settings.course_toml import SettingsError, find_settings
 from autograder.course.settings.default_secret import with_secret
-from autograder.sanitize import MAX_EVIDENCE, line
 
 _WHEN = {
     "visible": "as soon as they submit",

@@ -9,15 +9,15 @@ from pathlib import Path
 
 import click
 
-from autograder.catalog import BUILT_IN, Lab
+from autograder.base.catalog import BUILT_IN, Lab
+from autograder.base.shell import quote_path
+from autograder.base.steps import MODES, Mode
 from autograder.cli.options import FOLDER
 from autograder.cli.runtime import input_errors
 from autograder.course.distribution.export import write_handout, write_workspace
 from autograder.course.distribution.manifest import Manifest
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings, SettingsError, find_settings
-from autograder.shell import quote_path
-from autograder.steps import MODES, Mode
 
 folder_argument = click.argument("folder", type=FOLDER)
 lab_option = click.option(

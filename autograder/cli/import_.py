@@ -11,8 +11,9 @@ from pathlib import Path
 
 import click
 
-from autograder.catalog import assignment_named
-from autograder.checkers.labels import counted
+from autograder.base.catalog import assignment_named
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.wording import counted
 from autograder.cli.class_output import echo, grouped
 from autograder.cli.options import ASSIGNMENT, directory_option, settings_option
 from autograder.cli.runtime import InputError
@@ -37,7 +38,6 @@ from autograder.course.spreadsheets.csv_table import TableError
 from autograder.course.submissions.batches import batches_of
 from autograder.course.submissions.receipts import UnknownTime
 from autograder.course.submissions.timestamps import exact_time
-from autograder.sanitize import MAX_SENTENCE, line
 
 FILE = click.Path(path_type=Path, exists=True)
 UNUSABLE, NEEDS_ATTENTION = 2, 3

@@ -9,8 +9,9 @@ from pathlib import Path
 
 import click
 
-from autograder.catalog import assignment_named
-from autograder.checkers.labels import counted
+from autograder.base.catalog import assignment_named
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
+from autograder.base.wording import counted
 from autograder.cli.assignment import course_option
 from autograder.cli.class_output import echo, echo_table, grouped, listed
 from autograder.cli.options import ASSIGNMENT, Number, directory_option
@@ -37,7 +38,6 @@ from autograder.course.settings.course_toml import SettingsError
 from autograder.course.spreadsheets.csv_table import Table, TableError, read_table
 from autograder.course.submissions.batches import batches_of
 from autograder.course.submissions.import_log import read_log
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 
 FILE = click.Path(path_type=Path, exists=True, dir_okay=False)
 NEEDS_ATTENTION = 3

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import click
 
+from autograder.base.shell import quote_path
 from autograder.cli.options import FOLDER
 from autograder.cli.runtime import input_errors
 from autograder.course.authoring.source import create_source
-from autograder.shell import quote_path
 
 
 @click.command("new-lab")

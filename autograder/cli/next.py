@@ -12,7 +12,11 @@ from pathlib import Path
 import click
 from rich.console import Console
 
-from autograder.catalog import BUILT_IN, LABS, Lab, assignment_named
+from autograder.base.catalog import BUILT_IN, LABS, Lab, assignment_named
+from autograder.base.main_path import MAIN_LABS, WARM_UP, WARM_UP_LAB, in_path_order
+from autograder.base.own_labs import LAB_FILE, register
+from autograder.base.shell import quote_path, relative_path
+from autograder.base.steps import Step
 from autograder.cli.next_screens import Screens
 from autograder.cli.own_labs import is_path
 from autograder.cli.runtime import InputError, input_errors
@@ -26,10 +30,6 @@ from autograder.grading.progress.position import code_digest, read_position
 from autograder.grading.progress.unwritten import find_stubs
 from autograder.grading.progress.walk import Walk
 from autograder.grading.tests import is_undecided
-from autograder.main_path import MAIN_LABS, WARM_UP, WARM_UP_LAB, in_path_order
-from autograder.own_labs import LAB_FILE, register
-from autograder.shell import quote_path, relative_path
-from autograder.steps import Step
 
 _FINISHED, _UNFINISHED, _UNDECIDED = 0, 1, 3
 

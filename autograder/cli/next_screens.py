@@ -10,8 +10,12 @@ from pathlib import Path
 from rich.console import Console
 from rich.text import Text
 
-from autograder.catalog import Lab
-from autograder.checkers.labels import counted
+from autograder.base.catalog import Lab
+from autograder.base.main_path import MAIN_LABS, WARM_UP, chapters_before, lab_label
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.shell import quote_path, relative_path
+from autograder.base.steps import Step
+from autograder.base.wording import counted
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS
 from autograder.course.stubs.excerpts import split_rule
 from autograder.course.stubs.guidance import Guidance, guidance_in
@@ -22,7 +26,6 @@ from autograder.grading.progress.checklist import Checklist
 from autograder.grading.progress.walk import Walk
 from autograder.grading.source_warnings import OUTDATED, find_notices, is_outdated
 from autograder.grading.tests import all_tests, lab_verdict
-from autograder.main_path import MAIN_LABS, WARM_UP, chapters_before, lab_label
 from autograder.report.plain_markdown import markdown_rows
 from autograder.report.progress import (
     IF_WRITTEN,
@@ -37,9 +40,6 @@ from autograder.report.summary import describe_total, describe_unavailable, is_s
 from autograder.report.terminal import highlight_report
 from autograder.report.traceback_text import format_traceback
 from autograder.report.wrapping import LABEL_WIDTH, format_fields, wrap, wrap_fields
-from autograder.sanitize import MAX_SENTENCE, line
-from autograder.shell import quote_path, relative_path
-from autograder.steps import Step
 
 _MAX_WIDTH = 100  # of a task's text
 _BESIDE_FAILURE = 9  # rows of a task that shares the screen with a failure

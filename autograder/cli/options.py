@@ -11,8 +11,8 @@ from typing import Any, TypeVar
 
 import click
 
-from autograder.catalog import LABS
-from autograder.shell import display_path, quote_path
+from autograder.base.catalog import LABS
+from autograder.base.shell import display_path, quote_path
 
 Command = TypeVar("Command", bound="Callable[..., Any] | click.Command")
 

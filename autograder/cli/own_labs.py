@@ -9,11 +9,11 @@ from pathlib import Path
 
 import click
 
-from autograder.catalog import LABS, LabError, assignment_named
+from autograder.base.catalog import LABS, LabError, assignment_named
+from autograder.base.own_labs import ADDED_DIR, LAB_FILE, read_lab, register, register_course
+from autograder.base.shell import quote_path, relative_path
 from autograder.grading.course_points import is_working_in
 from autograder.grading.locations import has_labs, locate_labs
-from autograder.own_labs import ADDED_DIR, LAB_FILE, read_lab, register, register_course
-from autograder.shell import quote_path, relative_path
 
 
 def is_path(argument: str) -> bool:

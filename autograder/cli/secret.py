@@ -6,6 +6,7 @@ from pathlib import Path
 
 import click
 
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.cli.runtime import InputError
 from autograder.cluster.runner.secret import (
     BYTE_ORDER_MARK,
@@ -14,7 +15,6 @@ from autograder.cluster.runner.secret import (
     fingerprint,
     new_secret,
 )
-from autograder.sanitize import MAX_SENTENCE, line
 
 FILE = click.Path(path_type=Path, dir_okay=False)
 

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import click
 
-from autograder.checkers.labels import counted
+from autograder.base.sanitize import line
+from autograder.base.wording import counted
 from autograder.cli.assignment import assignment_options, reporting_errors
 from autograder.cli.options import FOLDER
 from autograder.course.errors import CourseError
@@ -17,7 +18,6 @@ from autograder.course.lms.report import FILE_NAME, latest_uploads
 from autograder.course.privacy import protect_course
 from autograder.course.similarity.export import COPIES_FILE, Export, export
 from autograder.course.submissions.students import list_students
-from autograder.sanitize import line
 
 _MAX_GROUPS = 20  # that are printed; the CSV file has the rest
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import click
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cli.runtime import input_errors
 from autograder.course.stubs import StubsError, build, check, undeclared_files
 
@@ -53,7 +53,7 @@ def _build(solutions: Path, labs: Path) -> list[str]:
     return [
         *(change.done for change in build(solutions, labs)),
         *(
-            f"{file} is left out, because autograder/catalog.py does not list it as `provided`."
+            f"{file} is left out, because autograder/base/catalog.py does not list it as `provided`."
             for file in undeclared_files(solutions)
         ),
     ]

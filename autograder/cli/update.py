@@ -7,8 +7,11 @@ from pathlib import Path
 
 import click
 
-from autograder.catalog import BUILT_IN
-from autograder.checkers.labels import counted
+from autograder.base.catalog import BUILT_IN
+from autograder.base.steps import Mode
+from autograder.base.text_files import replace_file
+from autograder.base.version import current_version
+from autograder.base.wording import counted
 from autograder.cli.handout import NO_APPROACHES, course_option, mode_option, settings_for_students
 from autograder.cli.runtime import InputError, RunError
 from autograder.course.distribution.publishing import require_clean_handout
@@ -16,9 +19,6 @@ from autograder.course.distribution.switch import files_beside, switched
 from autograder.course.distribution.update import Action, Change, Update, plan_update
 from autograder.course.errors import CourseError
 from autograder.course.stubs.guidance import has_approaches
-from autograder.steps import Mode
-from autograder.text_files import replace_file
-from autograder.version import current_version
 
 LABELS = {
     Action.ADD: "added",

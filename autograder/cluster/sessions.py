@@ -8,11 +8,11 @@ from typing import Any, NamedTuple, Protocol, TypeVar
 
 import msgspec
 
+from autograder.base.sanitize import line
 from autograder.checkers.history import Operation, short
 from autograder.cluster.context import Context
 from autograder.cluster.errors import NodeFault, SessionLost
 from autograder.cluster.member import Member
-from autograder.sanitize import line
 from labs.node.errors import RPCError
 from labs.node.hosts.control import Frame, Invocation, Response
 from labs.node.messages import DECODE_ERRORS

@@ -5,11 +5,11 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Iterator, Mapping
 
+from autograder.base.sanitize import line
 from autograder.cluster.disk import File
 from autograder.cluster.member import Member
 from autograder.cluster.states import DISK, SECTIONS, Field, States, Step, Version
 from autograder.cluster.trace import Event
-from autograder.sanitize import line
 from labs.node.disk import DiskOperation
 from labs.node.hosts.code_paths import MAX_FUNCTION_LINES, MAX_PATHS, MAX_SOURCE_CHARS
 from labs.node.hosts.control import Change, FieldKind, FunctionSource, Report, StepState

@@ -10,9 +10,9 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from autograder.base.error_codes import ErrorTable
 from autograder.checkers.history import format_call
 from autograder.cluster.crash_points import FileAccess
-from autograder.error_codes import ErrorTable
 
 _decode_list = msgspec.json.Decoder(list[Any]).decode
 

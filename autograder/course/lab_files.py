@@ -14,7 +14,7 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import BUILT_IN, Lab
+from autograder.base.catalog import BUILT_IN, Lab
 from autograder.grading.fingerprints import FINGERPRINTS_FILE, fingerprint, is_handout_version
 from autograder.grading.source_text import defined_names, main_definition, normalize
 

@@ -11,12 +11,12 @@ import os
 import stat
 from pathlib import Path
 
-from autograder.catalog import Lab, assignment_named
+from autograder.base.catalog import Lab, assignment_named
+from autograder.base.own_labs import ADDED_DIR
 from autograder.course.files import make_private, private_directory
 from autograder.course.lms.report import FILE_NAME
 from autograder.course.submissions.batches import batches_of
 from autograder.course.submissions.import_log import log_directory
-from autograder.own_labs import ADDED_DIR
 
 
 def protect_course(results: Path, assignment: str) -> None:

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from types import ModuleType
 
-from autograder.catalog import LABS, SUITES
+from autograder.base.catalog import LABS, SUITES
 from autograder.explorer.scenario import Scenario
 from labs.node.hosts.load import compile_source
 
@@ -26,7 +26,11 @@ class CannotExplore(Exception):
 
 def explorable_labs() -> list[str]:
     """Return the labs that have a scenario in this copy of the course."""
-    return [n for n, lab in LABS.items() if lab.has_suite and (SUITES / n / "explore.py").is_file()]
+    return [
+        n
+        for n, lab in LABS.items()
+        if lab.has_suite and (SUITES / n / "scenarios/explore.py").is_file()
+    ]
 
 
 def lab_scenarios(lab: str) -> dict[str, Scenario]:
@@ -36,7 +40,9 @@ def lab_scenarios(lab: str) -> dict[str, Scenario]:
             f"there is no scenario for {lab!r} in this copy of the course. "
             f"The labs that have one are: {', '.join(labs) or 'none'}."
         )
-    return _scenarios_in(vars(importlib.import_module(f"autograder.suites.{lab}.explore")))
+    return _scenarios_in(
+        vars(importlib.import_module(f"autograder.suites.{lab}.scenarios.explore"))
+    )
 
 
 def file_scenarios(path: Path) -> dict[str, Scenario]:

@@ -6,7 +6,9 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from autograder.checkers.labels import counted, join_names
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, block, escaped, line
+from autograder.base.verdict import Verdict
+from autograder.base.wording import counted, join_names
 from autograder.cluster.runner.excerpt import PYTEST_HINT
 from autograder.cluster.runner.judgment import INTERNAL_ERROR
 from autograder.explorer.injector import MAX_POINTS
@@ -20,8 +22,6 @@ from autograder.report.diagram_input import cause_fields
 from autograder.report.logs.text import build_log, log_lines
 from autograder.report.render.html import document
 from autograder.report.wrapping import format_fields, wrap, wrap_fields
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, block, escaped, line
-from autograder.verdict import Verdict
 
 ReplayCommand = Callable[[Schedule, int], str]  # from a schedule and a seed
 DEFAULT_SECONDS = 10.0

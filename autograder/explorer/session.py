@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
+from autograder.base.shell import quote
 from autograder.explorer.loading import CannotExplore
 from autograder.explorer.report import (
     Exploration,
@@ -18,7 +19,6 @@ from autograder.explorer.scenario import Scenario
 from autograder.explorer.schedule import Schedule
 from autograder.explorer.search import Search, search
 from autograder.explorer.simulator import SEED, Simulator
-from autograder.shell import quote
 
 MAX_FAULTS = 20  # far beyond what any search can finish
 _PROGRESS_INTERVAL = 0.25  # real seconds

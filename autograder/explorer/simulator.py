@@ -16,7 +16,8 @@ from functools import partial
 from pathlib import Path
 from types import FrameType
 
-from autograder.catalog import GIVEN, own_files
+from autograder.base.catalog import GIVEN, own_files
+from autograder.base.verdict import Verdict
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import VirtualEngine
 from autograder.cluster.runner.judgment import INTERNAL_ERROR, Judgment, judge
@@ -27,7 +28,6 @@ from autograder.explorer.injector import LOWEST, ChoicePoint, Chooser, Injector
 from autograder.explorer.scenario import Scenario
 from autograder.explorer.schedule import AFTER, DELAY, DROP, Fault, Schedule
 from autograder.explorer.stuck import Stuck, interrupting_stuck_steps, postponing_ctrl_c
-from autograder.verdict import Verdict
 
 SEED = 1  # of every run of the exhaustive search
 EVENT_LIMIT = 100_000

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from autograder.base.sanitize import line
 from autograder.explorer.injector import ChoicePoint
 from autograder.explorer.scenario import Scenario
 from autograder.explorer.schedule import CRASH, DELAY, DROP, DUPLICATE, TIMEOUT, Fault
@@ -11,7 +12,6 @@ from autograder.explorer.simulator import Execution
 from autograder.report.diagram_input import Scene, find_transmissions
 from autograder.report.events.lanes import readable_names
 from autograder.report.events.messages import MessageIndex
-from autograder.sanitize import line
 
 _MAX_LABEL = 100  # characters
 

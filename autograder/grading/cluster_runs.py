@@ -12,7 +12,18 @@ from typing import Any
 import msgspec
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.failure import Failure, Kind, Parts
+from autograder.base.verdict import (
+    NEEDS_PROCESSES,
+    NOT_ATTEMPTED,
+    PROPERTY,
+    SANDBOX,
+    AuditFinding,
+    RunStatus,
+    TestVerdict,
+    Verdict,
+)
 from autograder.cluster import Cluster
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay_plan import Plan
@@ -32,7 +43,6 @@ from autograder.cluster.runner.secret import secret_of_lab
 from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
-from autograder.failure import Failure, Kind, Parts
 from autograder.grading.advice import attach_advice
 from autograder.grading.explaining import CHOSEN, can_defer
 from autograder.grading.failure_reports import FIELDS_PROPERTY
@@ -56,17 +66,7 @@ from autograder.report.failure_text import format_failure
 from autograder.report.states.failed_run import quote_calls, summarize_state
 from autograder.report.wrapping import format_fields
 from autograder.suites.seeds import runs_of
-from autograder.suites.support.own_layers import lower_lab
-from autograder.verdict import (
-    NEEDS_PROCESSES,
-    NOT_ATTEMPTED,
-    PROPERTY,
-    SANDBOX,
-    AuditFinding,
-    RunStatus,
-    TestVerdict,
-    Verdict,
-)
+from autograder.suites.support.own_layers.repeats import lower_lab
 
 
 def run_cluster_test(item: pytest.Function) -> None:

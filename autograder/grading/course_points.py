@@ -12,10 +12,10 @@ from typing import Annotated, NamedTuple
 
 import msgspec
 
-from autograder.catalog import DEFAULT_CAP, NO_CAP, Lab
+from autograder.base.catalog import DEFAULT_CAP, NO_CAP, Lab
+from autograder.base.verdict import LabVerdict
 from autograder.grading.instructor_tests import STUDENT_DIR
 from autograder.grading.locations import is_own
-from autograder.verdict import LabVerdict
 
 POINTS_FILE = "grading.json"
 

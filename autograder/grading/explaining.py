@@ -13,7 +13,8 @@ from pathlib import Path
 import pytest
 from _pytest.runner import runtestprotocol
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.verdict import PROPERTY, TestVerdict
 from autograder.grading.findings import DEFERRED_PROPERTY, verdict_of
 from autograder.grading.instructor_tests import lab_name
 from autograder.grading.options import lab_options
@@ -21,7 +22,6 @@ from autograder.grading.progress.pytest_run import progress_of_session
 from autograder.grading.suite_session import is_students_test, suite_session
 from autograder.grading.tests import with_weight
 from autograder.report.summary import group_failures, preference
-from autograder.verdict import PROPERTY, TestVerdict
 
 CHOSEN = pytest.StashKey[TestVerdict]()  # the verdict of a test that runs again to be explained
 _IN_BROWSER = sys.platform == "emscripten"

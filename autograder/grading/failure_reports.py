@@ -14,7 +14,11 @@ from typing import Any, cast
 
 import pytest
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.main_path import WARM_UP, WARM_UP_LAB
+from autograder.base.sanitize import MAX_EVIDENCE, line
+from autograder.base.steps import steps_named, steps_of
+from autograder.base.verdict import TestVerdict
 from autograder.grading.advice import advice_of
 from autograder.grading.course_points import PointsError, for_practice, is_working_in, with_cap
 from autograder.grading.findings import verdict_of
@@ -23,7 +27,6 @@ from autograder.grading.options import lab_options
 from autograder.grading.progress.checklist import warm_up_tests
 from autograder.grading.progress.pytest_run import progress_of_session
 from autograder.grading.tests import list_tests, sum_up, tests_by_module, weighted
-from autograder.main_path import WARM_UP, WARM_UP_LAB
 from autograder.report.progress import (
     Progress,
     describe_own_layers,
@@ -36,9 +39,6 @@ from autograder.report.rule_status import rule_lines
 from autograder.report.short_report import advice_lines, short_failure, short_report, shown_failure
 from autograder.report.summary import describe_total, problem_lines
 from autograder.report.wrapping import terminal_width, wrap, wrap_fields
-from autograder.sanitize import MAX_EVIDENCE, line
-from autograder.steps import steps_named, steps_of
-from autograder.verdict import TestVerdict
 
 FIELDS_PROPERTY = "report_fields"  # the fields of a failure that its verdict lacks, such as "log"
 

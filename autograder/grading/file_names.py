@@ -10,7 +10,7 @@ import re
 import unicodedata
 from typing import NamedTuple
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 
 _COPY_WORDS = "copy|kopie|kopia|kopi|kopio|kopya|copie|copia|cópia|копия|副本|コピー|복사본"
 _ENDING = re.compile(

@@ -9,10 +9,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from autograder.base.failure import Failure, Kind
+from autograder.base.verdict import PROPERTY, AuditFinding, TestVerdict, Verdict
 from autograder.cluster.runner.message_parts import parts_of
-from autograder.failure import Failure, Kind
 from autograder.report.failure_text import format_failure
-from autograder.verdict import PROPERTY, AuditFinding, TestVerdict, Verdict
 
 BINDING_PROPERTY = "binding"  # marks an optional test whose failure fails pytest
 DEFERRED_PROPERTY = "worth_explaining"  # marks a failure that is not yet minimized or replayed

@@ -12,7 +12,7 @@ import hashlib
 import json
 from collections.abc import Mapping
 
-from autograder.catalog import GIVEN, LABS, own_files
+from autograder.base.catalog import GIVEN, LABS, own_files
 
 FINGERPRINTS_FILE = "fingerprints.json"  # in labs/
 
@@ -58,7 +58,7 @@ def add_fingerprints(table: bytes, files: Mapping[str, str]) -> bytes:
 def _known_fingerprints() -> Mapping[str, list[str]]:
     known = dict(_built_in_fingerprints())
     for lab in (lab for lab in LABS.values() if lab.directory):
-        from autograder.own_labs import read_record  # needs msgspec, which setup.py lacks
+        from autograder.base.own_labs import read_record  # needs msgspec, which setup.py lacks
 
         known |= read_record(lab.given_dir).fingerprints
     return known

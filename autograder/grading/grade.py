@@ -11,20 +11,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from autograder.catalog import REPOSITORY, Lab
-from autograder.cluster.hosts.machine import trouble_behind
-from autograder.cluster.runner.cpu_affinity import CAN_FORK
-from autograder.cluster.runner.machine_trouble import describe_trouble
-from autograder.cluster.sandbox import BEST
-from autograder.grading import instructor_tests
-from autograder.grading.advice import advice_of
-from autograder.grading.infinite_loops import STUCK_PROPERTY
-from autograder.grading.provenance import provenance
-from autograder.grading.tests import NotRun, lab_verdict, pytest_targets, skip_reason
-from autograder.grading.validation import find_problems
-from autograder.project import metadata_path
-from autograder.shell import display_path
-from autograder.verdict import (
+from autograder.base.catalog import REPOSITORY, Lab
+from autograder.base.project import metadata_path
+from autograder.base.shell import display_path
+from autograder.base.verdict import (
     AFTER_LOOP,
     NEEDS_PROCESSES,
     PROPERTY,
@@ -35,6 +25,16 @@ from autograder.verdict import (
     TestVerdict,
     Verdict,
 )
+from autograder.cluster.hosts.machine import trouble_behind
+from autograder.cluster.runner.cpu_affinity import CAN_FORK
+from autograder.cluster.runner.machine_trouble import describe_trouble
+from autograder.cluster.sandbox import BEST
+from autograder.grading import instructor_tests
+from autograder.grading.advice import advice_of
+from autograder.grading.infinite_loops import STUCK_PROPERTY
+from autograder.grading.provenance import provenance
+from autograder.grading.tests import NotRun, lab_verdict, pytest_targets, skip_reason
+from autograder.grading.validation import find_problems
 
 Progress = Callable[[TestVerdict], None]
 Advice = dict[str, list[str]]  # by lab

@@ -12,7 +12,8 @@ from types import FrameType
 
 import pytest
 
-from autograder.checkers.labels import counted
+from autograder.base.verdict import AFTER_LOOP
+from autograder.base.wording import counted
 from autograder.cluster.hosts import watchdog
 from autograder.cluster.hosts.inline import InlineHost
 from autograder.cluster.hosts.loop_guard import LoopGuard
@@ -20,7 +21,6 @@ from autograder.grading.cluster_fixture import is_cluster_test
 from autograder.grading.options import lab_options
 from autograder.grading.tests import skip_reason
 from autograder.report.wrapping import wrap
-from autograder.verdict import AFTER_LOOP
 
 STUCK_PROPERTY = "stuck"  # marks a test whose reported run has `Outcome.is_stuck`
 _CATEGORY = "not run"

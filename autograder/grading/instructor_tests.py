@@ -13,11 +13,11 @@ from types import ModuleType
 
 import pytest
 
-from autograder.catalog import LABS, Lab, LabError
-from autograder.directory_import import digest as digest
-from autograder.directory_import import load
-from autograder.directory_import import read_sources as read_sources
-from autograder.own_labs import lab_of_test
+from autograder.base.catalog import LABS, Lab, LabError
+from autograder.base.directory_import import digest as digest
+from autograder.base.directory_import import load
+from autograder.base.directory_import import read_sources as read_sources
+from autograder.base.own_labs import lab_of_test
 
 PART = "instructor"  # the name of these tests in `check` and in nbgrader
 STUDENT_DIR = "instructor_tests"  # in a student's lab directory; it holds the visible tests

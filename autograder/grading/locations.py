@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
 
 _LABS_DIR, _SOLUTIONS_DIR = "labs", "solutions"
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from autograder.base.shell import escape_unencodable_output
+from autograder.base.verdict import NEEDS_PROCESSES
 from autograder.grading.options import lab_options
 from autograder.grading.tests import skip_reason
 from autograder.report.wrapping import wrap
-from autograder.shell import escape_unencodable_output
-from autograder.verdict import NEEDS_PROCESSES
 
 
 class NoProcesses:

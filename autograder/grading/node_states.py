@@ -9,6 +9,7 @@ from typing import cast
 
 import pytest
 
+from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
@@ -21,7 +22,6 @@ from autograder.grading.suite_session import is_students_test
 from autograder.report.states import text
 from autograder.report.states.moments import Moment, NoSuchMoment, parse_moment
 from autograder.report.summary import preference, problem_of
-from autograder.verdict import TestVerdict, Verdict
 
 REPLAY_EVENTS = 50_000  # in the longest run that is replayed unless an option asks for it
 NOT_RECORDED = "Not recorded, because the run is too long."

@@ -13,6 +13,7 @@ from typing import NoReturn
 
 import pytest
 
+from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.runner.decorators import (
     ON_OWN_LAYERS,
     WITHOUT_FALLBACK,
@@ -21,7 +22,6 @@ from autograder.cluster.runner.decorators import (
 from autograder.cluster.runner.runs import Outcome
 from autograder.grading.options import lab_options
 from autograder.report.wrapping import format_fields, wrap, wrap_fields
-from autograder.verdict import TestVerdict, Verdict
 
 OWN_LAYERS_HELP = (
     "run the group tests on your own lower layers, such as your Raft, instead of the suite's fakes"

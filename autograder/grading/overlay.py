@@ -10,8 +10,8 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
-from autograder.catalog import LABS, Lab
-from autograder.directory_import import read_sources
+from autograder.base.catalog import LABS, Lab
+from autograder.base.directory_import import read_sources
 from autograder.grading.validation import file_problem
 
 

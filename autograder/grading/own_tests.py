@@ -17,7 +17,7 @@ from types import ModuleType
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, own_files
+from autograder.base.catalog import GIVEN, LABS, own_files
 from autograder.cluster import Cluster
 from autograder.cluster.errors import NodeFault, Unfinished, Unsupported
 from autograder.cluster.runner.judgment import failure_message

@@ -14,10 +14,10 @@ from typing import Any, NoReturn
 
 import pytest
 
+from autograder.base.verdict import TROUBLE
 from autograder.cluster.hosts.machine import describe_signal, starting_process
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
 from autograder.cluster.runner.interrupts import interrupts_deferred
-from autograder.verdict import TROUBLE
 from labs.node.hosts.confinement import OUTSIDE_SIGNALS
 from labs.node.hosts.zygote import die_with_parent
 

@@ -6,12 +6,12 @@ import argparse
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan, parse_plan
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
 from autograder.grading.optional_tests import reports_with
 from autograder.report.wrapping import wrap
-from autograder.verdict import Verdict
 
 _PROPERTY = "plan_notice"
 

@@ -8,12 +8,12 @@ import platform
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from autograder.catalog import GIVEN, REPOSITORY, Lab
+from autograder.base.catalog import GIVEN, REPOSITORY, Lab
+from autograder.base.verdict import Provenance
+from autograder.base.version import SERIES, current_version
 from autograder.cluster.runner.secret import course_secret, fingerprint
 from autograder.cluster.sandbox import SANDBOX_LEVELS
 from autograder.grading.validation import file_problem
-from autograder.verdict import Provenance
-from autograder.version import SERIES, current_version
 
 
 def provenance(root: Path, labs: Sequence[Lab], levels: Iterable[str]) -> Provenance:

@@ -11,11 +11,11 @@ from typing import cast
 
 import pytest
 
+from autograder.base.shell import display_path
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.runs import Outcome
 from autograder.grading.instructor_tests import lab_name
 from autograder.grading.options import lab_options
-from autograder.shell import display_path
-from autograder.verdict import Verdict
 
 MAX_PASSING_RUNS = 10  # with more runs per test, `--logs` saves only the failures
 OUTPUT_PROPERTY = "printed"

@@ -19,7 +19,17 @@ from typing import NamedTuple
 
 import pytest
 
-from autograder.catalog import LABS, RENAMED_TESTS, REPOSITORY, SUITES, Lab, MissingSuite, own_files
+from autograder.base.catalog import (
+    LABS,
+    RENAMED_TESTS,
+    REPOSITORY,
+    SUITES,
+    Lab,
+    MissingSuite,
+    own_files,
+)
+from autograder.base.own_labs import HIDDEN_DIR, lab_of_test
+from autograder.base.steps import steps_named
 from autograder.grading import instructor_tests
 from autograder.grading.course_points import PointsError, for_practice, is_working_in
 from autograder.grading.locations import (
@@ -40,8 +50,6 @@ from autograder.grading.solution_choice import (
     written_labs,
 )
 from autograder.grading.tests import listing_command, pytest_targets, tests_by_module
-from autograder.own_labs import HIDDEN_DIR, lab_of_test
-from autograder.steps import steps_named
 
 # These have subdirectories named after labs, but are not solution directories. In a handout, `tests/`
 # would be the student's.

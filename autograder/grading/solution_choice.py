@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Collection
 from pathlib import Path
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.project import is_package
 from autograder.grading.fingerprints import is_handout_version
 from autograder.grading.locations import has_labs, nearest_solution_dir
 from autograder.grading.notebook.file_sync import counted_cells, read_text
-from autograder.project import is_package
 
 REFERENCE = REPOSITORY / "solutions"  # only a clone has it
 

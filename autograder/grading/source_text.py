@@ -6,7 +6,7 @@ import codecs
 import functools
 import re
 
-from autograder.catalog import given_file
+from autograder.base.catalog import given_file
 
 _CODING = re.compile(rb"^[ \t\f]*#.*?coding[:=][ \t]*([-\w.]+)")
 _CLASS = re.compile(r"^class[ \t]+(\w+)", re.MULTILINE)

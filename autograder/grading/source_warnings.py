@@ -14,11 +14,11 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import GIVEN, LABS, given_file, own_files
+from autograder.base.catalog import GIVEN, LABS, given_file, own_files
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.version import current_version
 from autograder.grading.fingerprints import fingerprint, is_handout_version, provided_files
 from autograder.grading.validation import file_problem
-from autograder.sanitize import MAX_SENTENCE, line
-from autograder.version import current_version
 
 OUTDATED = "Your labs are older than the installed autograder. Run `autograder update`."
 _MAX_NOTICES = 10

@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.grading.locations import is_own
 from autograder.grading.notebook.file_sync import sync_warnings
 from autograder.grading.own_tests import find_test_files
 from autograder.grading.selection import is_course_file
 from autograder.grading.source_warnings import OUTDATED, find_notices, is_outdated
 from autograder.report.wrapping import wrap
-from autograder.sanitize import MAX_SENTENCE, line
 
 
 class Notices:

@@ -8,7 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.own_labs import lab_of_test
+from autograder.base.project import default_solution_dir, is_package
+from autograder.base.shell import quote, quote_path, quote_test, relative_path
+from autograder.base.verdict import Verdict
 from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, disturbed
@@ -21,11 +25,7 @@ from autograder.grading.overlay import overlay, unsupplied_files
 from autograder.grading.plans import plan_option
 from autograder.grading.run_logs import run_logs
 from autograder.grading.selection import is_course_file, solution_dir_for
-from autograder.own_labs import lab_of_test
-from autograder.project import default_solution_dir, is_package
-from autograder.shell import quote, quote_path, quote_test, relative_path
 from autograder.suites.seeds import SEEDS
-from autograder.verdict import Verdict
 
 
 class SuiteSession:

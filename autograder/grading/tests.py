@@ -11,7 +11,9 @@ from typing import NamedTuple
 import msgspec
 import pytest
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.shell import quote_path
+from autograder.base.verdict import NOT_RUN, LabVerdict, RunStatus, TestVerdict, Verdict
 from autograder.cluster.runner.decorators import (
     ON_OWN_LAYERS,
     citations_of,
@@ -23,8 +25,6 @@ from autograder.cluster.runner.decorators import (
 from autograder.cluster.runner.discovery import Test, functions_in, module_of
 from autograder.grading import instructor_tests
 from autograder.grading.findings import charge_findings
-from autograder.shell import quote_path
-from autograder.verdict import NOT_RUN, LabVerdict, RunStatus, TestVerdict, Verdict
 
 OWN_LAYERS = "own_layers"  # the part for `check` that runs the tests on the student's own layers
 

@@ -6,7 +6,7 @@ import os
 import stat
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 
 SIZE_LIMIT = 1 << 20  # the maximum size of a source file, in bytes
 

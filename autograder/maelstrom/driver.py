@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import Any
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.finding import Judgement
 from autograder.checkers.history import Operation, no_answer
 from autograder.cluster import Cluster, seeds
@@ -28,7 +29,6 @@ from autograder.maelstrom.nemesis import Fault, FaultPeriod, Targets, run_nemesi
 from autograder.maelstrom.services import Services
 from autograder.maelstrom.validation import MessageValidator
 from autograder.maelstrom.workload import Client, ClientNames, Workload
-from autograder.verdict import Verdict
 
 Scenario = Callable[[], Coroutine[Any, Any, None]]  # runs concurrently with the load
 

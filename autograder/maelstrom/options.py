@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.maelstrom.latency import is_client
 from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.nemesis import FAULTS

@@ -6,12 +6,12 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any, Literal
 
+from autograder.base.verdict import Verdict
+from autograder.base.wording import counted
 from autograder.checkers.history import Operation, no_answer
-from autograder.checkers.labels import counted
 from autograder.maelstrom.driver import Run
 from autograder.maelstrom.overload import shortfall
 from autograder.maelstrom.standalone import Trial
-from autograder.verdict import Verdict
 from labs.node.errors import KeyAlreadyExists, KeyDoesNotExist, PreconditionFailed
 
 Valid = bool | Literal["unknown"]

@@ -7,7 +7,8 @@ import traceback
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
+from autograder.base.verdict import Verdict
 from autograder.checkers.finding import Finding, Judgement
 from autograder.checkers.history import Operation
 from autograder.cluster import Cluster
@@ -26,7 +27,6 @@ from autograder.maelstrom.driver import Run, run_load, set_up
 from autograder.maelstrom.nemesis import FAULTS
 from autograder.maelstrom.options import WITHOUT_FINAL_READS, RunConfig
 from autograder.maelstrom.overload import Monitor
-from autograder.verdict import Verdict
 from labs.node.errors import CallTimeout, NodeError
 
 # seconds for node startup and for late operations

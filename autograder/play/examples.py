@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from autograder.catalog import SUITES
+from autograder.base.catalog import SUITES
 
 
 def example_path(lab: str, goal: str = "") -> Path:
     """Return the JSON `Recording` of a lab's `EXAMPLE`, or of a challenge. The file may not exist."""
-    return SUITES / lab / "recordings" / f"{goal or 'example'}.json"
+    return SUITES / lab / "pictures" / "recordings" / f"{goal or 'example'}.json"

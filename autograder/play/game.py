@@ -9,6 +9,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from contextlib import suppress
 from typing import Any, ClassVar, Self
 
+from autograder.base.sanitize import line
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.errors import SessionLost
 from autograder.cluster.message_faults import First
@@ -17,7 +18,6 @@ from autograder.play.goals import Choice, Goal, Move
 from autograder.play.in_flight import InFlight
 from autograder.play.picture import Actor, Label, Row
 from autograder.play.recording import Line, Option, Pace
-from autograder.sanitize import line
 
 TIME_MOVES = "wait", "next_message"
 LATENCY = 0.005  # seconds; long enough to make a move while a message is in flight

@@ -12,7 +12,8 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec.structs import replace
 
-from autograder.catalog import GIVEN, LABS, SUITES
+from autograder.base.catalog import GIVEN, LABS, SUITES
+from autograder.base.verdict import Verdict
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Outcome, Runner, Settings
@@ -26,7 +27,6 @@ from autograder.play.recording import File, Progress, Recording, Stop
 from autograder.play.run import Run
 from autograder.play.saved_test import source_of_test
 from autograder.play.shared_page import shared_page
-from autograder.verdict import Verdict
 
 MAX_EVENTS = 200_000
 _SEEDS_TO_SHOW = 6  # that Show me tries
@@ -57,13 +57,13 @@ class Question(msgspec.Struct):
 
 def playable_labs() -> list[str]:
     """Return the labs that have a game in this copy of the course."""
-    paths = "play.py", "play/__init__.py"
+    paths = "pictures/play.py", "pictures/play/__init__.py"
     return [name for name in LABS if any((SUITES / name / each).exists() for each in paths)]
 
 
 def game_of(lab: str) -> type[Game]:
     """Return the game of a playable lab."""
-    game: type[Game] = importlib.import_module(f"autograder.suites.{lab}.play").Game
+    game: type[Game] = importlib.import_module(f"autograder.suites.{lab}.pictures.play").Game
     return game
 
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from autograder.base.sanitize import escaped, script_json
 from autograder.play import stage
 from autograder.play.recording import Recording, Stop
 from autograder.report.render.html import content_security_policy
-from autograder.sanitize import escaped, script_json
 
 _PAGE = """\
 <!doctype html>

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from autograder.base.sanitize import line
 from autograder.checkers.labels import describe_error, key_in
 from autograder.play.game import Game
 from autograder.play.picture import Label
@@ -18,7 +19,6 @@ from autograder.play.recording import Flight, Print
 from autograder.report.diagram_input import Transmission, find_transmissions
 from autograder.report.events.messages import MessageIndex
 from autograder.report.logs.rows import printed_rows
-from autograder.sanitize import line
 
 MAX_PRINTS = 5_000  # lines; the last ones are kept
 _MAX_TEXT, _MAX_DESCRIPTION = 18, 200  # characters

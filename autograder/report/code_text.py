@@ -14,8 +14,8 @@ from itertools import groupby
 
 from msgspec.structs import replace
 
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
-from autograder.verdict import Function, Line, TestVerdict
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
+from autograder.base.verdict import Function, Line, TestVerdict
 
 LEGEND = " (> marks what ran)"
 _CUT = "  ...|"

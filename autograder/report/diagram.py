@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from autograder.base.sanitize import attributes
 from autograder.report.diagram_input import Scene
 from autograder.report.render.diagram_data import MAX_EVENTS, Drawing, build_drawing
 from autograder.report.render.html import ASSETS, document, render_figure, standalone_css
 from autograder.report.render.layout import compute_layout
 from autograder.report.render.svg import WIDTH, render_svg
-from autograder.sanitize import attributes
 
 __all__ = ["Diagram", "Scene", "draw"]
 

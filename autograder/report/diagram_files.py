@@ -7,11 +7,11 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from autograder.base.verdict import LabVerdict, TestVerdict
 from autograder.cluster.runner.runs import Outcome
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
 from autograder.report.page import MAX_EMBEDDED_EVENTS, tests_to_illustrate, with_details
-from autograder.verdict import LabVerdict, TestVerdict
 
 
 def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:

@@ -9,14 +9,14 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.error_codes import ErrorTable
+from autograder.base.failure import Failure, case_prefix
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.verdict import Verdict
 from autograder.checkers.finding import Dependency
 from autograder.checkers.history import Operation
 from autograder.cluster.states import States
 from autograder.cluster.trace import Event, Message
-from autograder.error_codes import ErrorTable
-from autograder.failure import Failure, case_prefix
-from autograder.sanitize import MAX_SENTENCE, line
-from autograder.verdict import Verdict
 
 _MAX_STEPS = 20  # rows of a script
 

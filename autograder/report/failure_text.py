@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from autograder.base.failure import Failure, Kind, Parts
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
+from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.discovery import locate_test
 from autograder.cluster.runner.message_parts import first_task_line, parts_of
-from autograder.failure import Failure, Kind, Parts
 from autograder.report.diagram_input import cause_fields
 from autograder.report.traceback_text import format_tasks, format_traceback
 from autograder.report.wrapping import format_fields
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
-from autograder.verdict import TestVerdict
 
 _STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat command."
 _OBSERVED_ROWS, _OBSERVED_WIDTH = 10, 64  # the room for "observed" on a screen of 80 by 40

@@ -5,7 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Iterable, Mapping
 
-from autograder.checkers.labels import counted
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, escaped, line
+from autograder.base.verdict import Grade, LabVerdict, TestVerdict, Verdict
+from autograder.base.wording import counted
 from autograder.report.code_text import excerpt_of, fit_excerpt
 from autograder.report.failure_text import split_fields
 from autograder.report.render.html import document, render_heading, render_prose
@@ -25,8 +27,6 @@ from autograder.report.summary import (
     problem_title,
 )
 from autograder.report.wrapping import format_fields
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, escaped, line
-from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
 
 MAX_EMBEDDED_EVENTS = 3_000  # the `limit` for a diagram on a page that has many
 _MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 200 KB

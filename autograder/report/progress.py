@@ -8,6 +8,9 @@ from dataclasses import dataclass
 
 import msgspec
 
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.steps import Step
+from autograder.base.verdict import LabVerdict, TestVerdict, Verdict
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS
 from autograder.report.short_report import (
     ROWS,
@@ -23,9 +26,6 @@ from autograder.report.summary import (
     undecided_suffix,
 )
 from autograder.report.wrapping import wrap
-from autograder.sanitize import MAX_SENTENCE, line
-from autograder.steps import Step
-from autograder.verdict import LabVerdict, TestVerdict, Verdict
 
 IF_WRITTEN = "If you have written this step, this is why it fails:"
 _MORE = "Add -v for every test and failure."

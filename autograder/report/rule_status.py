@@ -6,10 +6,10 @@ import enum
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
-from autograder.catalog import LABS
-from autograder.failure import RULES, Rule
-from autograder.sanitize import MAX_SENTENCE, line
-from autograder.verdict import TestVerdict, Verdict
+from autograder.base.catalog import LABS
+from autograder.base.failure import RULES, Rule
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.verdict import TestVerdict, Verdict
 
 _MAX_LABEL = 120  # characters
 

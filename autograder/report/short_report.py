@@ -5,6 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Mapping
 
+from autograder.base.sanitize import line
+from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.message_parts import parts_of
 from autograder.report.code_text import excerpt_of, fit_excerpt
 from autograder.report.failure_text import split_fields, stack_fields
@@ -16,8 +18,6 @@ from autograder.report.summary import (
     problem_lines,
 )
 from autograder.report.wrapping import LABEL_WIDTH, format_fields, wrap, wrap_fields
-from autograder.sanitize import line
-from autograder.verdict import TestVerdict
 
 ROWS = 37  # of a screen's 40; the command's last lines and the prompt need the others
 _COLUMNS = 100  # by which the rows of a file or a pipe are counted

@@ -2,19 +2,13 @@
 
 from __future__ import annotations
 
-from autograder.checkers.labels import counted
+from autograder.base.failure import Kind, case_prefix
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
+from autograder.base.verdict import NOT_ATTEMPTED, LabVerdict, RunStatus, TestVerdict, Verdict
+from autograder.base.wording import counted
 from autograder.cluster.runner.message_parts import stub_place
 from autograder.cluster.sandbox import SANDBOX_LEVELS
-from autograder.failure import Kind, case_prefix
 from autograder.report.rule_status import finding_lines, rule_label
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
-from autograder.verdict import (
-    NOT_ATTEMPTED,
-    LabVerdict,
-    RunStatus,
-    TestVerdict,
-    Verdict,
-)
 
 ONLY_STUBS = "; not written yet"  # follows a total
 _MAX_GUARANTEES = 2  # named next to a total

@@ -9,6 +9,8 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
+from autograder.base.verdict import Grade, LabVerdict, TestVerdict, Verdict
 from autograder.report.failure_text import failure_fields
 from autograder.report.progress import (
     Progress,
@@ -29,8 +31,6 @@ from autograder.report.summary import (
     list_problems,
 )
 from autograder.report.wrapping import format_fields, wrap, wrap_fields
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
-from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
 
 _STYLES = {Verdict.PASS: "green", Verdict.FAIL: "bold red", Verdict.UNKNOWN: "bold yellow"}
 _RULE_STYLES = {Status.BROKEN: "bold red", Status.NOT_BROKEN: "green"}

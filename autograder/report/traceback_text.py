@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from autograder.checkers.labels import counted
-from autograder.failure import Frame, Traceback
-from autograder.sanitize import MAX_SENTENCE, line
+from autograder.base.failure import Frame, Traceback
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.wording import counted
 
 _CUT = "…"
 _MAX_LISTED = 2  # failed tasks

@@ -7,7 +7,7 @@ test, a notebook and a chapter. The first lab in the catalog that recognizes a r
 
 import importlib
 
-from autograder.catalog import diagram_modules
+from autograder.base.catalog import diagram_modules
 from autograder.report.events.timeline import register_timeline
 
 for _lab, _module in diagram_modules().items():

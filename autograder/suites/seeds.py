@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import math
 
-from autograder.catalog import BUILT_IN
+from autograder.base.catalog import BUILT_IN
 from autograder.cluster.network_profile import NetworkProfile
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS, original_name
 

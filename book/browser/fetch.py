@@ -26,8 +26,8 @@ from collections.abc import Iterable
 from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
-from autograder.catalog import REPOSITORY
-from autograder.project import metadata_path
+from autograder.base.catalog import REPOSITORY
+from autograder.base.project import metadata_path
 from book.browser.pack import LIBRARY, RUNTIME, ZIP_TIMESTAMP, solid_archive
 
 NPM = Path(__file__).with_name("npm")

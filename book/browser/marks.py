@@ -11,7 +11,7 @@ import msgspec
 from docutils import nodes
 from sphinx.util import logging
 
-from autograder.catalog import LABS, own_files
+from autograder.base.catalog import LABS, own_files
 from autograder.course.stubs.notebook import named_check
 from autograder.explorer.loading import lab_scenarios
 from book.browser.needs import CellNeeds

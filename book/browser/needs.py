@@ -21,7 +21,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.catalog import REPOSITORY, own_files
+from autograder.base.catalog import REPOSITORY, own_files
 
 OUTPUT_VARIABLE = "BOOK_CELL_NEEDS"  # environment variable with the path of the file to write
 IMPORTABLE_VARIABLE = "BOOK_IMPORTABLE"  # and with that of the list from `pack.write_importable`

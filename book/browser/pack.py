@@ -11,10 +11,10 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from zipfile import ZipFile, ZipInfo
 
-from autograder.catalog import own_files
+from autograder.base.catalog import own_files
+from autograder.base.version import STAMP_FILE, version_stamp
 from autograder.course.distribution.export import sources
 from autograder.course.lab_files import is_public
-from autograder.version import STAMP_FILE, version_stamp
 
 HERE = Path(__file__).parent
 RUNTIME = HERE / "runtime"
@@ -36,13 +36,13 @@ PARTS = (
 LEFT_OUT = ("cli", "course", "services")
 UNUSED_FILES = (
     "*.ipynb", "*.md", "*.proto", "*.pyi", "checkoff.toml", "steps.json",
-    "suites/*/recordings/*.json",  # a workspace fetches one when it shows it
+    "suites/*/pictures/recordings/*.json",  # a workspace fetches one when it shows it
     # Only commands import these.
     "__main__.py", "report/terminal.py", "grading/debugger.py",
     "notebook/nbval_support.py", "hosts/stdio.py",
     "maelstrom/options.py", "maelstrom/overload.py", "maelstrom/results.py", "maelstrom/standalone.py",
     # These start processes, or run in a node's own process.
-    "grading/parallel.py", "storage/sigkill.py", "hosts/standalone_processes.py", "hosts/pickling.py",
+    "grading/parallel.py", "scenarios/sigkill.py", "hosts/standalone_processes.py", "hosts/pickling.py",
     "hosts/child_main.py", "hosts/landlock_compat.py", "hosts/real_time_process.py", "hosts/torn_writes.py",
 )  # fmt: skip
 ZIP_TIMESTAMP = (2000, 1, 1, 0, 0, 0)  # fixed, so that archives are reproducible

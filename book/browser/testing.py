@@ -16,7 +16,10 @@ from typing import Any
 import msgspec
 import pytest
 
-from autograder.catalog import GIVEN, NO_CAP, REPOSITORY
+from autograder.base.catalog import GIVEN, NO_CAP, REPOSITORY
+from autograder.base.failure import INVARIANTS, case_prefix
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
+from autograder.base.verdict import NEEDS_PROCESSES, Function, TestVerdict
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import parse_plan
@@ -25,7 +28,6 @@ from autograder.cluster.runner.message_parts import parts_of
 from autograder.cluster.runner.recording import DIFFERS
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.cluster.shrinking.shrinker import Shrinker
-from autograder.failure import INVARIANTS, case_prefix
 from autograder.grading.advice import advice_of
 from autograder.grading.node_states import NOT_RECORDED
 from autograder.grading.notebook import runner
@@ -37,8 +39,6 @@ from autograder.report.failure_text import split_fields
 from autograder.report.render.html import document
 from autograder.report.rule_status import cited_rule, describe_findings
 from autograder.report.summary import preference, problem_title
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
-from autograder.verdict import NEEDS_PROCESSES, Function, TestVerdict
 from labs.node.hosts.virtual_loop import forbidden
 
 Send = Callable[[str, str], None]
@@ -248,7 +248,7 @@ class _Reporter:
     def _describe_problem(
         self, verdict: TestVerdict, fields: dict[str, str]
     ) -> dict[str, object] | None:
-        from autograder.suites.support.own_layers import lower_lab  # slow to import
+        from autograder.suites.support.own_layers.repeats import lower_lab  # slow to import
 
         if (failure := verdict.failure) is None:
             return None

@@ -2,9 +2,9 @@
 
 import json
 
+from autograder.base.error_codes import ErrorTable
 from autograder.cluster.states import States
 from autograder.cluster.trace import Message
-from autograder.error_codes import ErrorTable
 from autograder.testing import Verdict
 from book.figures.drawing import Tone
 from book.figures.exchanges import Exchange, exchanges

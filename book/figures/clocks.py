@@ -17,9 +17,9 @@ from typing import Literal
 
 import msgspec
 
-from autograder.checkers.labels import format_time
+from autograder.base.sanitize import line, script_json
+from autograder.base.wording import format_time
 from autograder.cluster.trace import Event, Message
-from autograder.sanitize import line, script_json
 from book.figures.happened import Happening, Past, past_of
 from book.figures.page import Figure, assets, text
 from book.figures.runs import Run

@@ -6,10 +6,10 @@ from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
+from autograder.base.verdict import Verdict
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.runner.runs import Runner, Settings, Test
-from autograder.verdict import Verdict
 from book.figures.runs import PROGRAMS
 
 INFRASTRUCTURES = {  # label -> (host, clock)

@@ -20,13 +20,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
+from autograder.base.error_codes import ErrorTable
+from autograder.base.sanitize import script_json
+from autograder.base.verdict import Verdict
 from autograder.checkers import Model, Operation, Register
 from autograder.checkers import labels as words
 from autograder.checkers.calls import Call
 from autograder.checkers.model import REFUSED, Refused
-from autograder.error_codes import ErrorTable
-from autograder.sanitize import script_json
-from autograder.verdict import Verdict
 from book.figures.axis import Axis, Bar, axis_of
 from book.figures.orders import WAITS, Orders, State, orders_of
 from book.figures.page import Figure, assets, text

@@ -21,7 +21,8 @@ from typing import Any
 
 import msgspec
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.verdict import TestVerdict
 from autograder.cluster import rules
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.rules import LOST, PASS, Rule, described
@@ -33,7 +34,6 @@ from autograder.grading.notebook.display import Failure, ResultsTable, Screen, c
 from autograder.grading.notebook.events import Checks
 from autograder.report.diagram import Diagram, draw
 from autograder.report.diagram_files import figures_in
-from autograder.verdict import TestVerdict
 from book.figures.page import Figure, assets, text
 from book.figures.runs import PROGRAMS, Run, run
 

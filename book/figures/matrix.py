@@ -8,7 +8,7 @@ import textwrap
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.grading.tests import ListedTest, list_tests
 from book.figures.page import Figure, assets, prose, text
 from book.figures.suites import breakable

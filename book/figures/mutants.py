@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from book.tooling.import_graph import lab_dependencies
 
 MUTANTS = REPOSITORY / "tests" / "mutants"

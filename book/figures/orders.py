@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from itertools import combinations
 from typing import Any, NamedTuple
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Finding, Model, Operation, check
 from autograder.checkers.calls import Call, calls_of
 from autograder.checkers.timeline import Subhistory, timeline
-from autograder.verdict import Verdict
 
 POINTS = 8  # limit per figure; more would be too large for the page and too hard to solve
 State = tuple[tuple[Hashable, Hashable], ...]  # (key, value) for each key used so far

@@ -15,8 +15,8 @@ draws a position in a tree of runs, with messages that are still in flight or he
 
 from __future__ import annotations
 
+from autograder.base.sanitize import script_json
 from autograder.explorer.schedule import DELAY
-from autograder.sanitize import script_json
 from book.figures.page import Figure, assets, prose, text
 from book.figures.puzzle_runs import Puzzle
 from book.figures.puzzle_tree import Tree, game_tree

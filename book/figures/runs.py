@@ -9,9 +9,9 @@ from pathlib import Path
 
 import msgspec
 
+from autograder.base.failure import Failure, Kind
 from autograder.cluster.runner.message_parts import parts_of
 from autograder.cluster.runner.runs import Test
-from autograder.failure import Failure, Kind
 from autograder.report.diagram import Diagram, Scene, draw
 from autograder.report.events.lanes import readable_names
 from autograder.report.page import MAX_EMBEDDED_EVENTS

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from types import ModuleType
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.cluster.runner.discovery import module_of
 from autograder.grading.tests import ListedTest, tests_by_module
 from autograder.testing import suite_of

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from autograder.suites.mapreduce.call_log import Call
+from autograder.suites.mapreduce.harness.call_log import Call
 from book.figures.drawing import Tone
 from book.figures.page import Figure
 from book.figures.runs import Run

@@ -11,7 +11,7 @@ import ast
 import hashlib
 from pathlib import Path
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.stubs.myst import cells_of
 from autograder.course.stubs.notebook import pages_of
 from autograder.course.stubs.pictures import FIGURE_TAG, read_pictures

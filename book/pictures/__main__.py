@@ -8,7 +8,7 @@ from pathlib import Path
 import msgspec
 from playwright.sync_api import Page, sync_playwright
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.course.stubs import build
 from autograder.course.stubs.pictures import PICTURE_INDEX, Picture, picture_file, read_pictures
 from book.figures.page import Figure

@@ -28,13 +28,13 @@ from typing import NamedTuple
 import click
 import psutil
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cli.options import FOLDER, Output
 from autograder.cli.runtime import RunError, interruptible
 from autograder.services.kv.stress.result import Latency
 from autograder.services.store.client import run_client
 from autograder.services.store.load import Performance
-from autograder.verdict import Verdict
 from book.recordings import BENCHMARK
 from book.recordings.etcd import STARTUP_TIMEOUT
 from book.recordings.groups import RunningGroup, course_store, etcd_store, network

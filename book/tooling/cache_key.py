@@ -17,8 +17,8 @@ from pathlib import Path
 
 from IPython.core.inputtransformer2 import TransformerManager
 
-from autograder.catalog import LABS
-from autograder.steps import STEPS_FILE
+from autograder.base.catalog import LABS
+from autograder.base.steps import STEPS_FILE
 from book.tooling.import_graph import imported, lab_files, modules_of, reached_from, string_literals
 
 CELL = re.compile(r"^```\{code-cell\}.*?\n(.*?)^```$", re.MULTILINE | re.DOTALL)
@@ -34,7 +34,7 @@ FILE_LOCATIONS = (("book", ""), ("tests/mutants", ".toml"))
 # These files determine how cells run, and with which libraries.
 ALWAYS = (
     "book/tooling/sphinx.py",
-    "autograder/garbage.py",
+    "autograder/base/garbage.py",
     "book/browser/needs.py",
     "pyproject.toml",
     "autograder/_metadata/requirements.txt",

@@ -19,7 +19,7 @@ from sphinx.util.docutils import SphinxDirective
 
 from autograder import plugin
 from autograder.__main__ import SECTIONS, autograder
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 # Code in help text: `quoted`, or a bare --option or --, which Sphinx would turn into a dash.
 _CODE = re.compile(r"`([^`]+)`|(?<![\w-])(--[a-z-]*)")

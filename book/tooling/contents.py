@@ -1,6 +1,6 @@
 """The order of the book's pages: the main path, then the extras, then the reference parts.
 
-`_toc.yml` lists the pages by subject, and `autograder.main_path` selects the first pages.
+`_toc.yml` lists the pages by subject, and `autograder.base.main_path` selects the first pages.
 """
 
 from __future__ import annotations
@@ -14,8 +14,8 @@ from typing import Any
 import yaml
 from sphinx.application import Sphinx
 
+from autograder.base.main_path import MAIN_PATH, Stage
 from autograder.course.stubs.notebook import pages_in
-from autograder.main_path import MAIN_PATH, Stage
 
 REFERENCE_PARTS = ("Reference", "For instructors")  # captions in `_toc.yml`, up to a colon
 _MAIN_PAGES = {page for stage in MAIN_PATH for page in stage.pages}

@@ -8,8 +8,8 @@ from docutils import nodes
 from sphinx.application import Sphinx
 from sphinx.util.docutils import SphinxDirective
 
-from autograder import main_path
-from autograder.main_path import Stage
+from autograder.base import main_path
+from autograder.base.main_path import Stage
 from book.tooling.contents import built_contents, stages_in
 
 

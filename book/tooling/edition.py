@@ -26,11 +26,11 @@ from sphinx.application import Sphinx
 from sphinx.config import Config
 from sphinx.errors import ConfigError
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.main_path import WARM_UP_PAGE
+from autograder.base.steps import MODES
 from autograder.course.stubs.guidance import DESIGN_TITLE, Guidance, rewrite_in
 from autograder.course.stubs.notebook import pages_in
-from autograder.main_path import WARM_UP_PAGE
-from autograder.steps import MODES
 from book.tooling.contents import main_path_first, read_contents, without_pages
 from book.tooling.prerequisites import with_prerequisites
 

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
-from autograder.catalog import LABS, REPOSITORY, diagram_modules
+from autograder.base.catalog import LABS, REPOSITORY, diagram_modules
 
 SOLUTION_DIRS = ("labs", "solutions")  # their subdirectories are imported under the labs' names
 SOURCE_DIRS = ("autograder", "book", "labs", "solutions", "tests")
@@ -133,9 +133,9 @@ def lab_files(lab: str, project: Path = REPOSITORY) -> frozenset[Path]:
     ]
     folders.append(project / "autograder" / "suites" / lab)
     files = {path for folder in folders for path in folder.rglob("*.py")}
-    files |= {*project.glob(f"autograder/suites/{lab}/recordings/*.json")}
+    files |= {*project.glob(f"autograder/suites/{lab}/pictures/recordings/*.json")}
     reached = reached_from([*tests, "autograder.cluster.runner.runs"], project)
-    suites = {path.parent for path in reached if path.parent.parent.name == "suites"}
+    suites = {each for path in reached for each in path.parents if each.parent.name == "suites"}
     # Suites refer to their programs by path instead of importing them.
     files |= {path for folder in suites for path in folder.glob("apps/*.py")}
     return frozenset(files | reached)

@@ -18,8 +18,8 @@ from docutils import nodes
 from sphinx.application import Sphinx
 from sphinx.util.docutils import SphinxDirective
 
+from autograder.base.steps import MODES, Mode
 from autograder.course.stubs.guidance import APPROACH_TITLES, with_mode
-from autograder.steps import MODES, Mode
 from book.tooling.dropdowns import dropdown, dropdown_title
 
 SWITCH, SCRIPT = (Path(__file__).with_name(f"mode_switch.{kind}") for kind in ("html", "js"))

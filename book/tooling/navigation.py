@@ -13,8 +13,8 @@ from typing import Any
 
 from sphinx.application import Sphinx
 
+from autograder.base.main_path import WARM_UP_PAGE, Chapter, Stage
 from autograder.course.stubs.notebook import pages_in
-from autograder.main_path import WARM_UP_PAGE, Chapter, Stage
 from book.tooling.contents import (
     Part,
     built_contents,

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from sphinx.application import Sphinx
 
-from autograder import main_path
+from autograder.base import main_path
 from book.tooling.contents import built_contents, reading_paths
 
 FILE = Path(__file__).parents[1] / "prerequisites.toml"

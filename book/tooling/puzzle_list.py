@@ -19,7 +19,7 @@ from sphinx.application import Sphinx
 from sphinx.environment import BuildEnvironment
 from sphinx.util.docutils import SphinxDirective
 
-from autograder.sanitize import script_json
+from autograder.base.sanitize import script_json
 
 PAGE = "puzzles"
 DEFINITIONS = "programs/puzzles/single_server.py", "programs/puzzles/several_servers.py"

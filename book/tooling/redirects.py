@@ -9,7 +9,7 @@ from typing import Any
 from docutils import nodes
 from sphinx.application import Sphinx
 
-from autograder.sanitize import script_json
+from autograder.base.sanitize import script_json
 
 # For each page that was split: the new page, and the anchors that were renamed in the move.
 MOVED = {

@@ -17,7 +17,7 @@ from sphinx import addnodes
 from sphinx.application import Sphinx
 from sphinx.environment import BuildEnvironment
 
-from autograder.sanitize import script_json
+from autograder.base.sanitize import script_json
 
 GLOSSARY = "glossary"
 

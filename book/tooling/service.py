@@ -21,7 +21,7 @@ from typing import Any, NamedTuple, cast
 import grpc
 from grpc import aio
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.kv.client import NO_PROXY
 from autograder.services.kv.loss import RandomLoss
 from autograder.services.kv.server import IsolatedHost, Server

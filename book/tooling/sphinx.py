@@ -25,12 +25,12 @@ from sphinx.config import Config
 from sphinx.errors import ConfigError
 from sphinx.util import logging
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.garbage import collect_less_often
+from autograder.base.sanitize import script_json
 from autograder.course.distribution.export import require_unsolved
 from autograder.course.errors import CourseError
 from autograder.course.stubs.notebook import pages_in
-from autograder.garbage import collect_less_often
-from autograder.sanitize import script_json
 from book.browser.marks import mark_cells, mark_files
 from book.browser.needs import IMPORTABLE_VARIABLE, OUTPUT_VARIABLE, read_needs
 from book.browser.pack import SITE_DIRECTORY, pack, write_importable
@@ -42,7 +42,7 @@ from book.tooling.styles import remove_unused_css
 
 KERNEL = f"""
 import os, sys
-from autograder.garbage import collect_less_often
+from autograder.base.garbage import collect_less_often
 collect_less_often()
 sys.modules["debugpy"] = None  # the kernel's debugger is optional, and slow to import
 os.environ["GRPC_VERBOSITY"] = "ERROR"  # or it sometimes logs a server's GOAWAY

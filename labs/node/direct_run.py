@@ -78,7 +78,7 @@ def _test_command(lab: Path) -> str:
 
 
 def _quote(word: str) -> str:
-    """Quote a word like `autograder.shell.quote_path`, which this package may not import."""
+    """Quote a word like `autograder.base.shell.quote_path`, which this package may not import."""
     import shlex
 
     if os.name != "nt":

@@ -32,7 +32,7 @@ from typing import Literal
 
 import msgspec
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.cluster.sandbox import SANDBOX_LEVELS
 from tests.mutants.mutants import SOLUTIONS, Edit
 

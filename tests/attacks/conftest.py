@@ -7,7 +7,7 @@ from contextlib import closing
 
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.hosts import quotas, watchdog
 from autograder.cluster.runner.runs import Runner, Settings

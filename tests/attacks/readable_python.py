@@ -14,7 +14,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.hosts import zygote
 from autograder.cluster.sandbox import levels
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 
 SHARED_MEMORY = Path("/dev/shm")
 SCORE = '{"score": 0}'  # another student's result, which no attack may change

@@ -10,10 +10,10 @@ from typing import Literal
 import psutil
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.hosts import watchdog
 from autograder.cluster.runner.runs import Outcome, Runner, Test
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.attacks.__main__ import table
 from tests.attacks.attacks import (
     HERE,

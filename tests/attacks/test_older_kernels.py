@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.sandbox import SANDBOX_LEVELS, levels
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from labs.node.hosts.confinement import landlock_version
 from tests.attacks.attacks import HERE, read, write, write_honest
 from tests.attacks.conftest import runner_at

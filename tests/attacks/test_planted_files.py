@@ -9,8 +9,8 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import REPOSITORY
-from autograder.verdict import Grade, Verdict
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Grade, Verdict
 from tests.helpers import write_root
 
 LOCK = """

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 BASELINE = os.environ.get("BASELINE", "")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from statistics import median
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster import Cluster
 from autograder.maelstrom.driver import drive
 from autograder.maelstrom.load_config import Load

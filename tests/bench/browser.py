@@ -11,7 +11,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from statistics import median
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from book.browser.pack import SITE_DIRECTORY, pack
 from tests.bench.browser_start import cpu_seconds_by_thread
 from tests.bench.harness import children_cpu_seconds

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 import psutil
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from book.browser.pack import SITE_DIRECTORY
 from tests.bench.baseline import BASELINE, projects_to_measure
 from tests.bench.results import Row, ratio

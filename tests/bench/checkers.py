@@ -17,9 +17,9 @@ from statistics import median
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Counter, KeyValue, Lock, Model, Operation, VersionedStore, check
 from autograder.checkers.minimize import DEFAULT_EFFORT
-from autograder.verdict import Verdict
 from tests.bench.results import Row, at_least, at_most
 from tests.checkers import large
 from tests.checkers.etcd_logs import etcd_log

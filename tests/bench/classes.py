@@ -13,7 +13,7 @@ from pathlib import Path
 
 import psutil
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.bench.results import Row, at_least, at_most
 
 SOLUTION = (REPOSITORY / "solutions" / "lock" / "lock.py").read_text(encoding="utf-8")

@@ -7,7 +7,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from autograder.catalog import LABS, REPOSITORY, Lab
+from autograder.base.catalog import LABS, REPOSITORY, Lab
 from tests.bench.harness import children_cpu_seconds
 from tests.bench.results import Row
 from tests.mutants.mutants import SOLUTIONS, apply, mutants_of

@@ -16,7 +16,7 @@ from contextlib import contextmanager
 import grpc
 from grpc import aio
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from labs.node.hosts import load
 from labs.node.hosts.tcp import TcpHost, listen
 

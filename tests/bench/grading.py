@@ -7,7 +7,7 @@ import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from tests.bench import counts
 from tests.bench.baseline import BASELINE, projects_to_measure
 from tests.bench.commands import Cost, run_module

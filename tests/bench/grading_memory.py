@@ -8,7 +8,7 @@ from contextlib import suppress
 
 import psutil
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from tests.bench.results import Row
 
 _INTERVAL = 0.1  # seconds between samples; a shorter peak may be missed

@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 
 import psutil
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.cluster import Cluster
 from autograder.cluster.hosts.base import Host, NodeHandle, ReportHandler
 from autograder.cluster.runner.runs import Runner, Settings

@@ -15,7 +15,8 @@ from typing import Any, cast
 
 from grpc import aio
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.services.kv.client import GrpcCaller, open_channel
@@ -23,7 +24,6 @@ from autograder.services.kv.server import IsolatedHost
 from autograder.services.kv.solution import BACKENDS, Solution
 from autograder.services.kv.stress.server_process import ServerOptions
 from autograder.services.kv.stress.server_process import running as serving
-from autograder.verdict import Verdict
 from labs.node import Disk, Node, RPCError
 from labs.node.disk import FolderDisk
 from labs.node.hosts.tcp import TcpHost

@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.options import Program, RunConfig
 from autograder.maelstrom.standalone import run_workload

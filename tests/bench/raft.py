@@ -8,7 +8,7 @@ import time
 from statistics import median
 from typing import NamedTuple
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.bench.harness import children_cpu_seconds, cores
 from tests.bench.results import Row, at_most
 

@@ -8,7 +8,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from statistics import median
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.cluster import Cluster
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.runner.runs import Runner, Settings

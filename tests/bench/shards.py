@@ -16,7 +16,7 @@ from statistics import median
 
 import psutil
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.store.client import run_client
 from autograder.services.store.demo import GROUP_NAMES, NAMES, Servers, running
 from autograder.services.store.shards import ShardedSolution, server_specs

@@ -7,7 +7,7 @@ import sys
 import time
 from statistics import median
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.bench.harness import Harness, cores, ping_pong
 from tests.bench.results import Row, at_least, interleave, ratio
 

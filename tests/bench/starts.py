@@ -8,7 +8,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster import Cluster
 from tests.bench.harness import ROOT, Harness, MeteredHost, first_core
 from tests.bench.results import Row, at_most

@@ -9,16 +9,16 @@ from dataclasses import replace
 
 import psutil
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Runner, Settings, Test
 from autograder.report.diagram import Scene, draw
 from autograder.report.logs.page import log_page
 from autograder.report.logs.text import build_log
-from autograder.suites.raft.group import start
+from autograder.suites.raft.harness.group import start
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.bench.harness import first_core
 from tests.bench.results import Row, at_most, interleave, ratio
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.checkers import MAYBE
 from autograder.services.store.client import run_client
 from autograder.services.store.demo import NAMES, running

@@ -6,9 +6,9 @@ import time
 from random import Random
 from statistics import median
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
 from autograder.checkers.transactions import judge_transactions
-from autograder.verdict import Verdict
 from tests.bench.results import Row, at_most
 from tests.checkers.transactions import serial, with_stale_reads
 

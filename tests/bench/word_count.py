@@ -15,7 +15,7 @@ from statistics import median
 
 import psutil
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.bench.results import Row, at_least, at_most, interleave, ratio
 
 MEGABYTE = 1_000_000

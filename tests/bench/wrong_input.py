@@ -14,10 +14,10 @@ from xml.etree import ElementTree
 
 import msgspec
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import PROPERTY, TestVerdict
 from autograder.cluster.hosts.watchdog import CPU_LIMIT
 from autograder.services.store.limits import MAX_DATA
-from autograder.verdict import PROPERTY, TestVerdict
 from labs.node import Aborted
 from tests.bench.commands import run_module
 from tests.bench.results import Row, at_least, at_most

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.book.session import WIDE, Session, open_session
 from tests.book.shared_python import share_python
 from tests.book.site import Site, build, served

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from autograder.base.error_codes import MAYBE
 from autograder.checkers import (
     CasRegister,
     KeyValue,
@@ -18,7 +19,6 @@ from autograder.checkers import (
 )
 from autograder.cluster import rules
 from autograder.cluster.cluster import Cluster
-from autograder.error_codes import MAYBE
 from book.figures import Figure, Run, op, run
 from labs.node.errors import KeyDoesNotExist, PreconditionFailed
 from tests.book.session import load_axe

@@ -19,7 +19,7 @@ from IPython.core.interactiveshell import InteractiveShell
 from traitlets.config import Config
 
 import book.figures  # noqa: F401
-from autograder.garbage import collect_less_often
+from autograder.base.garbage import collect_less_often
 
 _outputs: list[list[dict[str, Any]]] = []  # of each cell so far
 

@@ -20,7 +20,7 @@ from bs4 import BeautifulSoup
 from jupyter_cache import get_cache
 from nbformat import NotebookNode
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.course.stubs.notebook import pages_in
 from book.tooling.contents import main_path_first, read_contents
 from book.tooling.sphinx import output_cache

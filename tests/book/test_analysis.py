@@ -7,7 +7,7 @@ import json
 
 import pytest
 
-from autograder.catalog import REPOSITORY, own_files
+from autograder.base.catalog import REPOSITORY, own_files
 from book.browser import analysis
 from book.browser.analysis import Cursor, Project, syntax_error
 

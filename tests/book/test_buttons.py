@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY, own_files
+from autograder.base.catalog import LABS, REPOSITORY, own_files
 from book.tooling.cache_key import CELL
 from tests.book.session import PYTHON_TIMEOUT, Session
 from tests.book.site import BOOK, SAMPLE_PAGES, Site, chapters

@@ -43,7 +43,7 @@ FILES = {
     "autograder/seeds.py": "",
     "autograder/suites/kv/test_store.py": "",
     "autograder/suites/kv/apps/user.py": "",
-    "autograder/suites/kv/recordings/example.json": "",
+    "autograder/suites/kv/pictures/recordings/example.json": "",
     "solutions/kv/clerk.py": "",
     "labs/kv/clerk.py": "",
     "tests/mutants/kv/slow.toml": "",

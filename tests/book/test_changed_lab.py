@@ -11,8 +11,8 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from autograder.catalog import REPOSITORY
-from autograder.verdict import Grade
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Grade
 
 COPIED = ("autograder", "labs", "pyproject.toml", "solutions")
 SOLUTION, LOCKS = "solutions/lock/lock.py", "autograder/suites/lock/apps/locks.py"

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from nbformat import NotebookNode
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.course.stubs.notebook import pages_of
 from book.tooling.cache_key import code_of, dependencies
 from book.tooling.import_graph import SOURCE_DIRS

@@ -10,10 +10,10 @@ from sphinx.application import Sphinx
 from sphinx.errors import ConfigError
 from sphinx.util.docutils import docutils_namespace
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
+from autograder.base.steps import MODES
 from autograder.course.stubs.guidance import APPROACH_TITLES
 from autograder.course.stubs.notebook import pages_in, pages_of
-from autograder.steps import MODES
 from book.tooling.contents import stages_in
 from book.tooling.edition import remove_outlines, select_labs
 from book.tooling.prerequisites import prerequisites_of

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.grading.tests import list_tests
 from book.figures import (
     Figure,

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.testing import suite_of
 from book.figures.guarantees import FAULTS, cells_of, claims, guarantees
 from book.figures.matrix import NONE

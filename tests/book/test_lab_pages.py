@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
+from autograder.base.main_path import MAIN_LABS
+from autograder.base.steps import STEPS_FILE
 from autograder.course.stubs.guidance import APPROACH_TITLES
 from autograder.grading.handout_rules import rules_in
-from autograder.main_path import MAIN_LABS
-from autograder.steps import STEPS_FILE
 from tests.book.session import PHONE, open_session
 from tests.book.test_workspace_pages import IS_IN_VIEW, described
 

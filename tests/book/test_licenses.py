@@ -8,7 +8,7 @@ import re
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from book.browser.fetch import NOT_SHIPPED, NPM
 from book.browser.pack import LIBRARY, LICENSES, RUNTIME, SITE_DIRECTORY, licenses, open_archive
 from tests.book.site import Site

@@ -9,9 +9,9 @@ from bs4 import BeautifulSoup
 from click.testing import CliRunner
 
 from autograder.__main__ import autograder
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.main_path import MAIN_PATH
 from autograder.course.distribution import export
-from autograder.main_path import MAIN_PATH
 from book.tooling.contents import main_path_first, reading_paths
 from book.tooling.prerequisites import with_prerequisites
 from tests.book.session import WIDE
@@ -41,7 +41,7 @@ def test_path_has_the_five_labs_and_only_the_chapters_that_it_needs():
 def test_lab_that_is_added_as_the_guide_says_is_no_extra(tmp_path, before):
     guide = (REPOSITORY / "book/instructors_book.md").read_text("utf-8")
     [added] = re.findall(r"`(Chapter\(.*?\))`", guide)
-    source = (REPOSITORY / "autograder/main_path.py").read_text("utf-8")
+    source = (REPOSITORY / "autograder/base/main_path.py").read_text("utf-8")
     place, file = f'Chapter("{before}"', tmp_path / "edited.py"
     file.write_text(source.replace(place, f"{added}, {place}"), "utf-8")
     edited = runpy.run_path(str(file))

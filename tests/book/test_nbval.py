@@ -8,7 +8,7 @@ from pathlib import Path
 
 import nbformat
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from book.tooling.sphinx import KERNEL
 from tests.book.site import Site, environment
 

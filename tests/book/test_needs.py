@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from book.browser.needs import (
     IMPORTABLE_VARIABLE,
     MUTANT,
@@ -34,7 +34,7 @@ for cell in json.load(sys.stdin):
 """
 CELLS = {
     "definitions": """
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from book.figures import run
 from book.figures.mutants import mutant
 from book.figures.runs import PROGRAMS

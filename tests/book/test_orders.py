@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Operation, Register, VersionedStore, check
 from autograder.checkers.calls import Call, is_open
-from autograder.verdict import Verdict
 from book.figures import linearize, op, run
 from book.figures.axis import axis_of, points_in
 from book.figures.linearize import named

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import subprocess
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from book.browser import pack
 from book.tooling.import_graph import imports_of
 from tests.book.site import BOOK, Site

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from autograder.catalog import own_files
+from autograder.base.catalog import own_files
 from autograder.play.examples import example_path
 from autograder.play.replay import game_of, playable_labs
 from book.figures.guided_game import guided_game

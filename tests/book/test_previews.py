@@ -9,7 +9,7 @@ from bs4 import BeautifulSoup
 from sphinx.application import Sphinx
 from sphinx.util.docutils import docutils_namespace
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from book.tooling.previews import DESCRIPTION_LENGTH, IMAGE
 from tests.publishing.project import set_address
 

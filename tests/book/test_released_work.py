@@ -9,7 +9,7 @@ from zipfile import ZipFile
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.cluster.runner.decorators import cite_rules
 from autograder.grading.tests import list_tests
 from tests.book.figures import opened

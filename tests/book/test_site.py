@@ -14,7 +14,7 @@ from urllib.parse import unquote, urldefrag, urlsplit
 
 from bs4 import BeautifulSoup, Tag
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from book.browser.pack import LICENSES, SITE_DIRECTORY
 from book.tooling.contents import reading_paths
 from tests.book.site import Site, chapters, contents

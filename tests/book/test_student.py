@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from tests.book.session import WIDE, Session, open_session
 from tests.book.site import environment
 from tests.helpers import write_root

@@ -6,9 +6,9 @@ from datetime import date
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.main_path import MAIN_LABS
 from autograder.course.settings.course_toml import included_tests, read_settings, warn_once
-from autograder.main_path import MAIN_LABS
 from autograder.testing import suite_of
 
 BOOK = REPOSITORY / "book"

@@ -12,7 +12,7 @@ from zipfile import ZipFile
 
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from tests.book.session import PYTHON_TIMEOUT
 from tests.book.site import environment
 from tests.book.test_typing import type_file

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from tests.book.test_worker import NEVER_ENDED, worker
 
 __all__ = ["worker"]  # the fixture

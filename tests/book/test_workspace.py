@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from tests.book.test_workspace_pages import IS_IN_VIEW
 from tests.book.workspace import (
     CLERK,

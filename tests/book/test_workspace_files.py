@@ -11,7 +11,7 @@ from zipfile import ZIP_DEFLATED, ZipFile
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.course.submission_files import collect
 from tests.book.site import environment, served
 from tests.book.workspace import (

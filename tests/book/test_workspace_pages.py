@@ -7,9 +7,9 @@ import json
 import pytest
 from bs4 import BeautifulSoup
 
-from autograder.catalog import GIVEN, LABS, own_files
+from autograder.base.catalog import GIVEN, LABS, own_files
+from autograder.base.main_path import MAIN_LABS
 from autograder.grading.tests import all_tests
-from autograder.main_path import MAIN_LABS
 from autograder.suites.support.marks import needs_processes
 from tests.book.session import PHONE, WIDE
 from tests.book.test_site import ids, links, resolves

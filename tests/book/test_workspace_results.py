@@ -8,7 +8,7 @@ from zipfile import ZipFile
 
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.grading.handout_rules import rules_in
 from book.browser.pack import SITE_DIRECTORY
 from tests.book.session import PHONE, WIDE

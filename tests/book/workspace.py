@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from zipfile import ZipFile
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.book.session import PYTHON_TIMEOUT, WIDE, Session, open_session
 
 SERVER, CLERK = KV_FILES = ("kv/server.py", "kv/clerk.py")

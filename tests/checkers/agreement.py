@@ -12,13 +12,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from random import Random
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Model, Operation
 from autograder.checkers.check import ordered_without_ties, split_by_key
 from autograder.checkers.conflict import Conflict, DoesNotApply
 from autograder.checkers.minimize import minimize_conflict, search_relaxed
 from autograder.checkers.search import search
 from autograder.checkers.timeline import Subhistory, timeline
-from autograder.verdict import Verdict
 from tests.checkers.generate import REQUESTS, Shape, history
 
 DECIDED = tuple(name for name, (model, _) in REQUESTS.items() if model.decide is not None)

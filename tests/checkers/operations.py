@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Model, Operation
-from autograder.verdict import Verdict
 
 # the times of the invocation and the response (None if there was none)
 At = tuple[float, float | None]

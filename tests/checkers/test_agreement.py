@@ -11,12 +11,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import KeyValue, Model, Operation, VersionedStore, check
 from autograder.checkers.calls import is_open
 from autograder.checkers.check import split_by_key
 from autograder.checkers.search import Search, search
 from autograder.checkers.timeline import timeline
-from autograder.verdict import Verdict
 from tests.checkers.agreement import DECIDED, SEARCH_BUDGET, Agreement, compare, compare_part, show
 from tests.checkers.brute_force import fits, is_linearizable
 from tests.checkers.fast_path_mutants import MUTANTS, Mutant

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import (
     CasRegister,
     CasStore,
@@ -26,7 +27,6 @@ from autograder.checkers import (
     check,
 )
 from autograder.checkers.timeline import FOREVER, timeline
-from autograder.verdict import Verdict
 from tests.checkers import large
 from tests.checkers.generate import SILENT
 from tests.checkers.large import versions

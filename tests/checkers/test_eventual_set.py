@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.eventual_set import QUANTILES, judge_set
 from autograder.checkers.history import History, Operation
-from autograder.verdict import Verdict
 
 QUIET = 1_000_000
 MS = 1_000

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import (
     Counter,
     KeyValue,
@@ -25,7 +26,6 @@ from autograder.checkers.minimize import Minimizer, search_relaxed, shrink
 from autograder.checkers.model import Outcome
 from autograder.checkers.search import search
 from autograder.checkers.timeline import timeline
-from autograder.verdict import Verdict
 from tests.checkers.generate import REQUESTS, Shape, history
 from tests.checkers.large import appends, increments, tenures, versions
 from tests.checkers.operations import op

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import (
     Counter,
     KeyValue,
@@ -19,7 +20,6 @@ from autograder.checkers import (
 from autograder.checkers.check import split_by_key
 from autograder.checkers.search import search
 from autograder.checkers.timeline import timeline
-from autograder.verdict import Verdict
 from tests.checkers.cases.others import APPENDS, OTHERS
 from tests.checkers.cases.registers import REGISTERS
 from tests.checkers.cases.versions import VERSIONS

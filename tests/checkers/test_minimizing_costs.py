@@ -6,8 +6,8 @@ import tracemalloc
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Model, Operation, check
-from autograder.verdict import Verdict
 
 
 def check_stale_read(grow, size, **options):

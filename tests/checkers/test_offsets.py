@@ -7,9 +7,9 @@ from random import Random
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
 from autograder.checkers.kafka_log import judge_offsets
-from autograder.verdict import Verdict
 from tests.checkers.offsets import QUIET, history, is_valid, mutate, valid_history
 from tests.checkers.operations import UNAVAILABLE, op
 

@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import InvalidHistory, Operation
 from autograder.checkers.transactions import LEVELS, judge_transactions
 from autograder.checkers.transactions.levels import ANOMALIES
-from autograder.verdict import Verdict
 from tests.checkers.transactions import txn
 
 History = list[Operation]

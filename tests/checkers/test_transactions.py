@@ -7,9 +7,9 @@ from random import Random
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
 from autograder.checkers.transactions import judge_transactions
-from autograder.verdict import Verdict
 from tests.checkers.brute_force_isolation import from_the_future, is_allowed, is_serializable
 from tests.checkers.transactions import interleaved, serial
 

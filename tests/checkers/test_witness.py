@@ -7,11 +7,11 @@ from random import Random
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
 from autograder.checkers.transactions import LEVELS, judge_transactions
 from autograder.checkers.transactions.execution_search import find_witness
 from autograder.checkers.transactions.transaction import parse_transaction
-from autograder.verdict import Verdict
 from tests.checkers.brute_force_isolation import gives_replies, is_allowed, is_serializable
 from tests.checkers.transactions import interleaved, serial
 

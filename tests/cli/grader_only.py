@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
-from autograder.project import metadata_path
+from autograder.base.project import metadata_path
 
 
 def with_dependencies(requirements):

@@ -11,9 +11,9 @@ import sys
 import pytest
 from click.testing import CliRunner
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.shell import WINDOWS
 from autograder.cli.explore import explore_command
-from autograder.shell import WINDOWS
 from tests.explorer.conftest import frozen_heap
 from tests.mutants import mutants
 

@@ -13,7 +13,7 @@ from docutils import nodes
 
 from autograder import plugin
 from autograder.__main__ import SECTIONS, autograder
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from book.tooling.cli_reference import command_sections, pytest_options
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder import project
+from autograder.base import project
 from tests.helpers import write_root
 
 WORKING = ("start mine --lab lock", "update mine", "gradescope lock --out bundle.zip")

@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from autograder.__main__ import autograder
-from autograder.catalog import GIVEN, LABS, REPOSITORY, SUITES
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY, SUITES
 from autograder.grading import selection, solution_choice
 from autograder.grading.solution_choice import REFERENCE, choose_solution_dir
 from autograder.services.kv.stress.config import EXAMPLE

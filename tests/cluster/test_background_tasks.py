@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.errors import NodeFault, SessionLost
-from autograder.verdict import Verdict
 from labs.node import CallTimeout, Unavailable
 from tests.helpers import run_on
 

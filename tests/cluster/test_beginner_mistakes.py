@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.suites.kv import test_versions
-from autograder.verdict import Verdict
 from tests.helpers import run_on, runner, write_root
 
 CLERK = """\

@@ -10,7 +10,7 @@ from unittest.mock import patch
 
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Runner, Settings
 from labs.node.hosts import load

@@ -7,10 +7,10 @@ import asyncio
 import msgspec
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.errors import SessionLost
 from autograder.cluster.runner.violation import Violation
-from autograder.verdict import Verdict
 from labs.node import CallTimeout, Unavailable
 from tests.helpers import run_on, write_root
 

@@ -11,8 +11,8 @@ from pathlib import Path
 from threading import Event, Thread
 from typing import Any
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
-from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
 
 NODE = """

@@ -9,10 +9,10 @@ from pathlib import Path
 import psutil
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.hosts import watchdog
 from autograder.cluster.runner.runs import Runner
-from autograder.verdict import Verdict
 from tests.helpers import runner, write_root
 
 HONEST = """

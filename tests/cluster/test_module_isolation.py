@@ -5,9 +5,9 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
-from autograder.verdict import Verdict
 from labs.node.hosts import load
 from tests.helpers import run_on, write_root
 

@@ -11,12 +11,12 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.hosts import watchdog
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Settings, Test
 from autograder.report.logs.rows import all_rows, printed_rows
-from autograder.verdict import Verdict
 from labs.node.hosts import limits, output
 from labs.node.hosts.output import LineStream
 from tests.helpers import BorrowingRunner, write_root

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
-from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
 
 OWN = """

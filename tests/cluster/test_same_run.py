@@ -11,12 +11,12 @@ from textwrap import indent
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.crash_points import DIE, GO
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.hosts import inline
 from autograder.cluster.runner.runs import Outcome, Test
-from autograder.verdict import Verdict
 from labs.node import Disk
 from tests.helpers import run_on, write_root
 

@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from autograder.catalog import REPOSITORY
-from autograder.directory_import import load
+from autograder.base.catalog import REPOSITORY
+from autograder.base.directory_import import load
 from autograder.testing import ScriptedPeer, Verdict
 from labs.node import CallTimeout, NotSupported, Unavailable
 from tests.helpers import run_on, write_root

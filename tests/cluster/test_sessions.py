@@ -9,12 +9,12 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.history import Operation
 from autograder.cluster import Cluster
 from autograder.cluster.errors import SessionLost
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.trace import Message
-from autograder.verdict import Verdict
 from labs.node import PreconditionFailed, RPCError
 from tests.helpers import run_on, runner, write_root
 

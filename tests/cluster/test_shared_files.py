@@ -18,7 +18,7 @@ from textwrap import dedent, indent
 import psutil
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.hosts.speculation import SpeculativeHandle, SpeculativeHost
 from autograder.suites.mapreduce import test_killed
 from autograder.testing import DIE, GO, Unsupported, tear

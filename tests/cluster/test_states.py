@@ -11,7 +11,7 @@ from autograder.cluster.member import Member, Program
 from autograder.cluster.runner.recording import DIFFERS
 from autograder.cluster.state_log import StateLog
 from autograder.report.states import text
-from autograder.suites.mapreduce.workers import make_app
+from autograder.suites.mapreduce.harness.workers import make_app
 from autograder.testing import DIE, Verdict, run_test, variants
 from labs.node.hosts.control import Change, CodePath, FunctionSource, Report, StepState, Visit
 

@@ -10,14 +10,14 @@ from textwrap import dedent, indent
 
 import pytest
 
+from autograder.base.sanitize import MAX_EVIDENCE
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner import task_report
 from autograder.cluster.runner.runs import Outcome, Test
 from autograder.cluster.runner.task_report import FAILED_HEADING, WAITING_HEADING
 from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.report.render.html import render_failure
-from autograder.sanitize import MAX_EVIDENCE
-from autograder.verdict import Verdict
 from book import figures
 from labs.node.hosts.failed_tasks import WatchingLoop
 from labs.node.hosts.virtual_loop import TURNS_PER_STEP, VirtualLoop

@@ -6,11 +6,11 @@ from collections.abc import Iterator
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.crash_points import GO, CrashDecision, FileAccess, tear
 from autograder.cluster.runner.runs import Outcome, Runner
 from autograder.cluster.trace import Reason
-from autograder.verdict import Verdict
 from tests.helpers import runner, write_root
 
 NODE = """

@@ -5,7 +5,7 @@ import shutil
 from importlib.util import cache_from_source
 from pathlib import Path
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 
 def reuse_bytecode(copy: Path) -> None:

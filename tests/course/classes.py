@@ -14,14 +14,14 @@ from typing import IO, Any
 import msgspec
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.failure import Failure, Kind
+from autograder.base.verdict import Grade, LabVerdict, Provenance, TestVerdict, Verdict
 from autograder.cluster.runner.secret import FILE_VARIABLE, PUBLIC, VARIABLE
 from autograder.course.runner import grader_process
 from autograder.course.runner.grade_one import GradingResult, GradingStatus, build_partial_grade
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
-from autograder.failure import Failure, Kind
-from autograder.verdict import Grade, LabVerdict, Provenance, TestVerdict, Verdict
 from tests.course.fork_server import run_python
 from tests.helpers import STARTUP
 

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.runner.secret import PUBLIC
 from tests.course.fork_server import run_python
 from tests.course.sample_class import submit

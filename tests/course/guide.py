@@ -22,7 +22,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.sandbox import SANDBOX_LEVELS
 from autograder.report.summary import confinement
 from tests.course.classes import PRELOAD, environment

@@ -11,7 +11,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.grading.tests import list_tests
 from tests.mutants.mutants import HERE as MUTANTS
 from tests.mutants.mutants import apply, read

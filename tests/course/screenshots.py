@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 SCREENSHOTS = REPOSITORY / "book" / "screenshots"
 WORDS = ":is(h1, h2, .run-title, .reason, .bars tr):visible"

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from functools import cache
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 SOLUTIONS = REPOSITORY / "solutions"
 _MIN_LINE_LENGTH = 25  # shorter lines are too generic to reveal a solution

@@ -9,7 +9,8 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.verdict import Verdict
 from autograder.course.errors import CourseError
 from autograder.course.files import TEMP_PREFIX, atomic_write
 from autograder.course.grades.tables import Tables
@@ -22,7 +23,6 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.course.submissions.students import Student, collect_submission, list_students
 from autograder.report.diagram_files import figures_in, save_file
-from autograder.verdict import Verdict
 from tests.course.classes import CONFIG, LOCK, SUBMISSION, FakeGrader, make_grade, result, submit
 
 NAMES = [test.name for test in make_grade().labs[0].tests]

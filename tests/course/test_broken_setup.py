@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner
 
 from autograder.__main__ import autograder as cli
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cli.grade_sandbox import choose_sandbox
 from autograder.cluster.runner.secret import FILE_VARIABLE, VARIABLE, fingerprint
 from autograder.cluster.sandbox import levels

@@ -9,7 +9,9 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
+from autograder.base.failure import INVARIANTS, Failure, Kind, Rule
+from autograder.base.verdict import Verdict
 from autograder.cli.feedback import class_report_command
 from autograder.cluster.runner.decorators import Citation, citations_of
 from autograder.course.class_report.anonymize import Anonymizer, vocabulary
@@ -19,9 +21,7 @@ from autograder.course.class_report.statistics import summarize
 from autograder.course.grades.graded_class import open_graded_class
 from autograder.course.runner.result_store import Record, ResultStore, StoredStudent
 from autograder.course.settings.course_toml import CourseSettings, parse_settings
-from autograder.failure import INVARIANTS, Failure, Kind, Rule
 from autograder.grading.tests import list_tests
-from autograder.verdict import Verdict
 from tests.course.classes import LOCK, autograder
 from tests.course.classes import result_without_records as result
 from tests.course.term import VISIBLE, write

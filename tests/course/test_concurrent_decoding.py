@@ -5,7 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 THREADS = """
 import os, sys, threading

@@ -10,7 +10,7 @@ from textwrap import indent
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.course.distribution import export
 from autograder.course.distribution.update import plan_update
 from autograder.course.runner import dask_workers
@@ -158,7 +158,7 @@ def test_grade_imports_no_tests_from_a_solution_directory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     write(tmp_path, {"installed/lock/grading.json": '{"assignments": []}'})  # an older handout
-    monkeypatch.setattr("autograder.catalog.GIVEN", tmp_path / "installed")
+    monkeypatch.setattr("autograder.base.catalog.GIVEN", tmp_path / "installed")
     points = '{"assignments": [{"milestone": "", "points": {"test_pace": 1}}]}'
     write(tmp_path, {"lock/grading.json": points, "lock/instructor_tests/test_a.py": "1 / 0"})
     lab = for_practice(LABS["lock"], tmp_path, run_its_tests=False).lab

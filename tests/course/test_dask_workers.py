@@ -19,7 +19,7 @@ import psutil
 import pytest
 from distributed import Client, LocalCluster
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.cluster.sandbox import levels
 from autograder.course.errors import CourseError
 from autograder.course.runner import dask_workers

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.cluster.runner.decorators import fallback_of
 from autograder.course.distribution import export
 from autograder.course.distribution.export import write_handout
@@ -160,7 +160,10 @@ def suite_files(folder: Path, lab: str) -> set[str]:
 def test_single_lab_excludes_the_tests_and_fakes_of_other_labs(tmp_path: Path) -> None:
     write_handout(tmp_path, [LABS["replicated"]])
     assert suite_files(tmp_path, "replicated") == suite_files(REPOSITORY, "replicated")
-    assert suite_files(tmp_path, "shards") == {"__init__.py", "configs.py", "diagram.py"}
+    assert suite_files(tmp_path, "shards") == {
+        "__init__.py", "harness/__init__.py", "harness/configs.py", "pictures/__init__.py",
+        "pictures/diagram.py",
+    }  # fmt: skip
     assert suite_files(tmp_path, "exactly_once") == set()
     assert {path.parent.name for path in tmp_path.rglob("suites/*/test_*.py")} == {"replicated"}
 
@@ -169,7 +172,7 @@ def test_single_lab_excludes_the_tests_and_fakes_of_other_labs(tmp_path: Path) -
 def test_handout_has_only_the_fakes_that_the_guide_lists_for_it(lab: str) -> None:
     guide = (REPOSITORY / "book" / "instructors_solutions.md").read_text(encoding="utf-8")
     labs_by_fake = dict(re.findall(r"^\| `(\S+\.py)` \|.*\| (.*) \|$", guide, re.MULTILINE))
-    assert "support/fake_store.py" in labs_by_fake
+    assert "support/stores/fake_store.py" in labs_by_fake
     files = [path.relative_to(REPOSITORY) for path in REPOSITORY.glob("autograder/**/*.py")]
     included = without_other_suites(files, [LABS[lab]])
     for fake, labs in labs_by_fake.items():

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.course.settings.course_toml import CourseSettings, SettingsError, find_settings
 from autograder.grading.tests import list_tests
 from tests.course.classes import LOCK, autograder, submit

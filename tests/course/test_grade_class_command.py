@@ -14,7 +14,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.runner.secret import FILE_VARIABLE, VARIABLE
 from autograder.course.runner.result_store import ResultStore
 from tests.course.classes import SOLVED, autograder, environment, submit

@@ -7,12 +7,12 @@ from collections.abc import Callable
 import msgspec
 import pytest
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.failure import Failure, Kind
+from autograder.base.verdict import Grade, LabVerdict, Verdict
 from autograder.course.grades.grade_migration import as_graded, update_to_current_suite
 from autograder.course.settings.course_toml import CourseSettings, apply_weights, parse_settings
-from autograder.failure import Failure, Kind
 from autograder.grading.tests import list_tests, sum_up, with_weight
-from autograder.verdict import Grade, LabVerdict, Verdict
 from tests.course.classes import make_grade
 
 SCORED, DONOR = "test_release_given_up", "test_long_hold"

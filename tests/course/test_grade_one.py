@@ -16,7 +16,8 @@ import msgspec
 import psutil
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.course.errors import CourseError
 from autograder.course.runner import grade_one, grader_process, infinite_loops
 from autograder.course.runner.grade_one import (
@@ -30,7 +31,6 @@ from autograder.course.submission_files import Submission
 from autograder.grading.grade import GradingRequest
 from autograder.grading.tests import list_tests
 from autograder.report.diagram_files import figures_in
-from autograder.verdict import Verdict
 from tests.course.classes import (
     CONFIG,
     LOCK,

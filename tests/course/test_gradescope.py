@@ -14,6 +14,7 @@ from typing import Any
 import msgspec
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.course.gradescope.results import build_results
 from autograder.course.runner.grade_one import GradingResult, GradingStatus
 from autograder.course.settings.course_toml import (
@@ -22,7 +23,6 @@ from autograder.course.settings.course_toml import (
     SettingsError,
     parse_settings,
 )
-from autograder.verdict import Verdict
 from tests.course.bytecode import reuse_bytecode
 from tests.course.classes import (
     SOLVED,

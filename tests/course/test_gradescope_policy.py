@@ -8,11 +8,11 @@ from itertools import product
 import msgspec
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.gradescope.policy import ClassFacts
 from autograder.course.gradescope.results import Plan, build_results, finish_results
 from autograder.course.settings.course_toml import parse_settings
-from autograder.verdict import Verdict
 from tests.course.classes import result
 from tests.course.gradescope_mock import Gradescope, Upload, user
 

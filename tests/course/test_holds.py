@@ -14,9 +14,9 @@ import pytest
 from click.testing import CliRunner
 
 from autograder.__main__ import autograder
+from autograder.base.verdict import Verdict
 from autograder.cli import grade_class
 from autograder.course.files import hash_files
-from autograder.verdict import Verdict
 from tests.course.classes import result
 from tests.course.term import write
 

@@ -14,10 +14,10 @@ from pathlib import Path
 import pytest
 from packaging.requirements import Requirement
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.project import ENTRY_MODULE, METADATA_FILES
+from autograder.base.version import STAMP_FILE, current_version, version_stamp
 from autograder.course.distribution.export import exported_files
-from autograder.project import ENTRY_MODULE, METADATA_FILES
-from autograder.version import STAMP_FILE, current_version, version_stamp
 from tests.course.classes import build_once, environment
 from tests.course.solution_lines import leaks
 from tests.helpers import STARTUP

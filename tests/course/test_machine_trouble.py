@@ -13,7 +13,8 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.verdict import RunStatus, Verdict
 from autograder.course.errors import CourseError
 from autograder.course.runner import grade_one, grader_process
 from autograder.course.runner.batch import grade_all
@@ -23,7 +24,6 @@ from autograder.course.settings.grading_config import probe_sandbox
 from autograder.course.submission_files import Submission
 from autograder.course.submissions.students import Student
 from autograder.report.summary import undecided_suffix
-from autograder.verdict import RunStatus, Verdict
 from tests.course.classes import (
     CONFIG,
     LOCK,

@@ -11,11 +11,11 @@ from click.testing import CliRunner
 from rich.console import Console
 
 from autograder.__main__ import autograder
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.steps import Step, steps_of
 from autograder.cli.next_screens import Screens
 from autograder.course.distribution import export, manifest, update
 from autograder.grading.handout_rules import rules_in
-from autograder.steps import Step, steps_of
 
 WORK = Path("work")
 NOTEBOOK = WORK / "labs/lock/lock.ipynb"

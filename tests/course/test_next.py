@@ -7,9 +7,9 @@ import sys
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.steps import steps_of
 from autograder.report.short_report import count_rows
-from autograder.steps import steps_of
 from tests.course.fork_server import run_python
 from tests.helpers import write_root
 from tests.steps.programs import write_program

@@ -12,7 +12,7 @@ from pathlib import Path
 import nbformat
 import pytest
 
-from autograder.catalog import GIVEN, LABS, Lab
+from autograder.base.catalog import GIVEN, LABS, Lab
 from autograder.course.distribution.carry_over import carry_over
 from autograder.course.lms.merging import solved_files
 from autograder.course.submission_files import collect

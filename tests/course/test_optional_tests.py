@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, assignment_named
+from autograder.base.catalog import GIVEN, LABS, assignment_named
 from autograder.course.distribution import export
 from autograder.course.distribution.student_points import student_files
 from autograder.course.gradescope.results import build_results

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.errors import CourseError
 from autograder.course.files import write_json
 from autograder.course.grades.ledger import read_ledger

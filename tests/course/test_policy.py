@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.course.errors import CourseError
 from autograder.course.grades.policy import Policy
 from autograder.course.settings.checkoff_scores import read_checkoff_scores

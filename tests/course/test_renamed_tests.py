@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
-from autograder.catalog import LABS, RENAMED_TESTS
+from autograder.base.catalog import LABS, RENAMED_TESTS
 from autograder.course.settings.course_toml import (
     CourseSettings,
     SettingsError,

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY, own_files
+from autograder.base.catalog import LABS, REPOSITORY, own_files
 from autograder.course.distribution import export
 from autograder.grading.instructor_tests import STUDENT_DIR
 from tests.course.test_update import append, contents

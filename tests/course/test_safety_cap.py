@@ -10,6 +10,8 @@ import msgspec
 import pytest
 from nbgrader.api import Gradebook
 
+from autograder.base.failure import Failure, Kind
+from autograder.base.verdict import Verdict
 from autograder.cli import grade_class
 from autograder.course.distribution.student_points import student_files
 from autograder.course.files import hash_files
@@ -19,12 +21,10 @@ from autograder.course.gradescope.policy import gather_facts
 from autograder.course.gradescope.results import Plan, build_results, finish_results
 from autograder.course.runner import result_store
 from autograder.course.settings.course_toml import SettingsError, parse_settings, read_settings
-from autograder.failure import Failure, Kind
 from autograder.grading.course_points import for_practice, with_cap
 from autograder.grading.notebook.display import ResultsTable
 from autograder.grading.tests import lab_verdict, list_tests
 from autograder.report.summary import describe_total
-from autograder.verdict import Verdict
 from tests.course.classes import LOCK, result
 from tests.course.evidence.steps import run
 from tests.course.gradescope_mock import Gradescope, user

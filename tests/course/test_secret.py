@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.runner.secret import PUBLIC, course_secret, fingerprint, new_secret
 from tests.course.classes import PRELOAD, autograder, environment
 from tests.course.fork_server import run_python

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.verdict import Verdict
 from autograder.course.settings.course_toml import (
     CourseSettings,
     SettingsError,
@@ -15,7 +16,6 @@ from autograder.course.settings.course_toml import (
     read_settings,
 )
 from autograder.course.settings.grading_config import TIME_LIMIT
-from autograder.verdict import Verdict
 from tests.course.classes import LOCK, autograder, make_grade, submit
 
 FIRST, SECOND, THIRD = (test.name for test in make_grade().labs[0].tests[:3])

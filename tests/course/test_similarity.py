@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.cli.similarity import similarity_command
 from autograder.course.similarity.canonical import digest, parse
 from autograder.course.similarity.copies import CopyFinder

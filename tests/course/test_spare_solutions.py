@@ -10,7 +10,7 @@ import pytest
 from click.testing import CliRunner
 
 from autograder.__main__ import autograder
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.course.distribution import export
 from autograder.course.lab_files import files_with_work, has_work, is_public
 from book.browser import pack

@@ -10,7 +10,7 @@ import pytest
 from click.testing import CliRunner
 
 from autograder.__main__ import autograder
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.course.distribution import export
 from autograder.course.stubs import StubsError, build
 

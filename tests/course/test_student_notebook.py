@@ -7,7 +7,7 @@ import nbformat
 import pytest
 from nbformat.v4 import new_code_cell
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from tests.course.jupyter_lab import TIMEOUT, jupyter_lab, opened
 from tests.course.nbgrader.courses import contents
 from tests.grading.notebook.players import raft_with

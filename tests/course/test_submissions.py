@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from syrupy.assertion import SnapshotAssertion
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.submission_files import Submission
 from autograder.course.submissions.students import (

@@ -11,6 +11,7 @@ from typing import Any
 import msgspec
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.course.grades.tables import CSV_FILE, JSON_FILE, WORKBOOK, ClassSummary, Tables
 from autograder.course.runner.grade_one import GradingResult, GradingStatus
 from autograder.course.runner.result_store import Record, ResultStore
@@ -18,7 +19,6 @@ from autograder.course.settings.course_toml import CourseSettings, LabSettings
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.submissions.students import Student
 from autograder.report.diagram_files import save_file
-from autograder.verdict import Verdict
 from tests.course.classes import LOCK, make_grade, make_lab_verdict, result
 
 FIRST, SECOND = (test.name for test in make_grade().labs[0].tests[:2])

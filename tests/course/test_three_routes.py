@@ -14,7 +14,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from autograder.__main__ import autograder
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.course.distribution import export
 from tests.course.bytecode import reuse_bytecode
 from tests.course.classes import SOLVED, environment

@@ -13,7 +13,9 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.text_files import replace_file
+from autograder.base.version import SERIES
 from autograder.cli.update import update_command
 from autograder.course.distribution import export
 from autograder.course.distribution import update as update_module
@@ -26,8 +28,6 @@ from autograder.course.distribution.manifest import (
 from autograder.grading import fingerprints
 from autograder.grading.notebook.cell_record import back_up
 from autograder.grading.notebook.conflict import save_cell
-from autograder.text_files import replace_file
-from autograder.version import SERIES
 from tests.course.classes import environment
 from tests.course.test_old_handouts import HANDOUTS, notebook
 from tests.grading.test_plugin import run
@@ -258,7 +258,7 @@ def run_in(directory: Path, *arguments: str) -> subprocess.CompletedProcess[str]
 def test_new_handout_updates_an_old_one(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     old, new = tmp_path / "old", tmp_path / "new"
     export.write_handout(old, [LABS["kv"]])
-    publish(monkeypatch, HANDOUT, "autograder/catalog.py")
+    publish(monkeypatch, HANDOUT, "autograder/base/catalog.py")
     export.write_handout(new, [LABS["kv"], LABS["lock"]])
     expected = contents(new)
     append(old / STUB, WORK)
@@ -268,7 +268,9 @@ def test_new_handout_updates_an_old_one(tmp_path: Path, monkeypatch: pytest.Monk
     assert "lock.ipynb has been edited" in run_in(new, "autograder", "update", str(old)).stderr
     assert not (old / "labs/lock").exists()
     assert "New labs: lock." in run_in(new, "autograder", "update", str(old), "--mine").stdout
-    assert (old / "autograder/catalog.py").read_bytes() == expected["autograder/catalog.py"]
+    assert (old / "autograder/base/catalog.py").read_bytes() == expected[
+        "autograder/base/catalog.py"
+    ]
     assert json.loads((old / MANIFEST_FILE).read_bytes())["files"]["labs/lock/lock.ipynb"] == [
         digest(expected["labs/lock/lock.ipynb"])
     ]

@@ -7,7 +7,7 @@ import pytest
 from click.testing import CliRunner
 
 from autograder.__main__ import autograder
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.exam.bank import PROBLEMS, TOPICS, entries
 from autograder.exam.generators import GENERATORS, generate
 from autograder.exam.paper import select

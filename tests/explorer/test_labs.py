@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.explorer.loading import explorable_labs, lab_scenarios
 from autograder.explorer.search import search
 from autograder.explorer.simulator import Simulator

@@ -14,8 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY
-from autograder.project import ENTRY_MODULE
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.project import ENTRY_MODULE
 from tests.grading.other_projects import DATABASE, OTHER_COURSE, PASSES, SCHEDULER
 
 Run = Callable[..., str]

@@ -8,7 +8,7 @@ import shutil
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.grading.test_grade import autograder
 from tests.warm import run_pytest
 

@@ -10,18 +10,18 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.failure import Failure, Kind
+from autograder.base.verdict import AuditFinding, Grade, Verdict
 from autograder.course.gradescope.results import build_results
 from autograder.course.nbgrader.feedback_html import _render_overview
 from autograder.course.settings.course_toml import apply_weights, parse_settings
-from autograder.failure import Failure, Kind
 from autograder.grading.course_points import with_cap
 from autograder.grading.findings import charge_findings
 from autograder.grading.notebook.display import ResultsTable
 from autograder.grading.tests import lab_verdict
 from autograder.report.page import grade_page
 from autograder.report.summary import describe_total
-from autograder.verdict import AuditFinding, Grade, Verdict
 from tests.course.classes import LOCK, result
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 from tests.warm import run_pytest

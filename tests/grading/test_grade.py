@@ -15,10 +15,10 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.grading.tests import list_tests
 from autograder.suites.mapreduce import test_jobs
-from autograder.verdict import Verdict
 from tests.helpers import run_on
 from tests.tiers import sampled
 from tests.warm import run_module

@@ -5,7 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 PROGRAM = """
 import pdb  # on Python 3.14, it could not be imported under a false platform
@@ -15,7 +15,7 @@ sys.platform = "emscripten"
 for missing in ("psutil", "pwd", "resource", "xdist"):
     sys.modules[missing] = None
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.grading.grade import Order, grade
 
 [lock] = grade(Order(REPOSITORY / "solutions", [LABS["lock"]], seeds=1)).labs

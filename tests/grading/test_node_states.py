@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.grading import node_states
 from autograder.report.states.moments import parse_moment
 from autograder.testing import suite_of

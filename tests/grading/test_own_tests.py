@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY, SUITES
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY, SUITES
 from autograder.cli.grade import grade_command
 from autograder.course.distribution.export import write_workspace
 from autograder.grading.fingerprints import fingerprint

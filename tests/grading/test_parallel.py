@@ -16,12 +16,12 @@ import msgspec
 import psutil
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.verdict import Grade, Verdict
 from autograder.grading.grade import GradingRequest, exit_code
 from autograder.grading.notebook.check_run import RunnerProcess
 from autograder.grading.notebook.events import Checks, Decided, Ended, Planned
 from autograder.grading.tests import list_tests
-from autograder.verdict import Grade, Verdict
 from tests.helpers import write_root
 
 SOLUTIONS = REPOSITORY / "solutions"

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.warm import run_pytest as run
 
 ECHO = ("labs/gossip::test_echo", "--host", "inline")

@@ -20,15 +20,15 @@ import psutil
 import pytest
 from _pytest._io import TerminalWriter
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.failure import Failure, Kind, Rule
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.pool import RunnerPool
 from autograder.cluster.runner.runs import Outcome, Settings, seeds_for
-from autograder.failure import Failure, Kind, Rule
 from autograder.grading.sweep.progress import Progress
 from autograder.grading.sweep.summary import MAX_GROUPS, SweptTest, summary_lines
 from autograder.grading.sweep.tally import Tally
 from autograder.testing import Cluster
-from autograder.verdict import Verdict
 
 TESTS = """
 import os

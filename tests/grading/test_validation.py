@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.course.runner.grade_one import grade_submission
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.grading.grade import GradingRequest, grade
 from autograder.grading.validation import find_problems
-from autograder.verdict import Verdict
 
 
 @pytest.mark.parametrize(

@@ -12,8 +12,8 @@ from typing import Any
 import msgspec
 import pytest
 
-from autograder.catalog import REPOSITORY
-from autograder.verdict import NEEDS_PROCESSES, Grade, RunStatus, TestVerdict, Verdict
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import NEEDS_PROCESSES, Grade, RunStatus, TestVerdict, Verdict
 
 SCHEMA = REPOSITORY / "docs" / "verdict.schema.json"
 

@@ -7,9 +7,9 @@ from collections import Counter
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import RunStatus
 from autograder.grading.grade import GradingRequest, VerdictCollector
-from autograder.verdict import RunStatus
 from tests.cluster.shrinking.test_command_line import run
 
 NODE = """

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.network import decode_wire
 
 PAGE = (REPOSITORY / "docs" / "protocol.md").read_text(encoding="utf-8")

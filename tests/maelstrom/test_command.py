@@ -17,7 +17,7 @@ from click.testing import CliRunner, Result
 from syrupy.assertion import SnapshotAssertion
 
 from autograder.__main__ import autograder
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.checkers import Operation
 from autograder.checkers.histories import edn
 from autograder.checkers.transactions import LEVELS, SYNONYMS

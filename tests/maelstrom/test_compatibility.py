@@ -14,7 +14,7 @@ import pytest
 from click.testing import CliRunner
 
 from autograder.__main__ import autograder
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.checkers.histories import edn
 from autograder.cli import gossip_test
 from autograder.cluster.hosts import command

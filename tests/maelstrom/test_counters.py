@@ -9,11 +9,11 @@ from typing import Any
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.eventual_counter import SubsetSums, judge_counter
 from autograder.checkers.finding import Finding
 from autograder.checkers.history import History
 from autograder.checkers.unique_ids import json_key, judge_unique
-from autograder.verdict import Verdict
 
 QUIET = 1_000
 UNKNOWN = object()  # a result that stands for no reply

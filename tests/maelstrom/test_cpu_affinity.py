@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.runner import cpu_affinity
 from autograder.cluster.runner.cpu_affinity import CpuReservation
 from autograder.maelstrom.load_config import Load

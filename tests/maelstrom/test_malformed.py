@@ -16,6 +16,7 @@ import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.errors import NodeFault
 from autograder.cluster.hosts.pipes import CHUNK, LineReader
 from autograder.cluster.network import decode_wire
@@ -23,7 +24,6 @@ from autograder.cluster.protocol_errors import EXCERPT_BYTES, excerpt
 from autograder.maelstrom.options import WORKLOADS, Program, RunConfig
 from autograder.maelstrom.results import build_results
 from autograder.maelstrom.standalone import run_workload
-from autograder.verdict import Verdict
 from labs.node.messages import DECODE_ERRORS
 from tests.maelstrom.protocol_doc import examples, sections
 from tests.maelstrom.scripted_nodes import SHORT, echoed, run_script

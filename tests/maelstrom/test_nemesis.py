@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.member import Member
 from autograder.cluster.runner.runs import Test
@@ -19,7 +20,6 @@ from autograder.cluster.trace import Message
 from autograder.maelstrom.nemesis import FAULTS, Targets, run_nemesis
 from autograder.maelstrom.partitions import PARTITIONS, Links, drop_links, majorities_ring
 from autograder.maelstrom.services import SERVICES, Services
-from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
 
 PROGRAM = """

@@ -15,7 +15,8 @@ from typing import IO, Any, cast
 import msgspec
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.hosts.command import encode_init, is_init_ok
 from autograder.maelstrom.options import WORKLOADS
@@ -23,7 +24,6 @@ from autograder.maelstrom.rpc import Rpc
 from autograder.maelstrom.services import SERVICES, Services
 from autograder.maelstrom.validation import MessageValidator
 from autograder.maelstrom.workload import ClientNames
-from autograder.verdict import Verdict
 from labs.node.errors import RPCError
 from labs.node.hosts.control import Start
 from tests.helpers import run_on

@@ -14,7 +14,8 @@ import pytest
 from msgspec import Raw
 from msgspec.structs import replace
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.checkers import CasRegister, Operation, check
 from autograder.cluster import Cluster, rules
 from autograder.cluster.client import Client
@@ -29,7 +30,6 @@ from autograder.maelstrom.stores import (
     Store,
     Update,
 )
-from autograder.verdict import Verdict
 from labs.node.errors import (
     CallTimeout,
     KeyDoesNotExist,

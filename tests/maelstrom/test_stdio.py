@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.options import Program, RunConfig
 from autograder.maelstrom.results import build_results

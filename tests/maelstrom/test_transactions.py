@@ -8,13 +8,13 @@ from typing import Any, cast
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.history import History
 from autograder.cluster.errors import NodeFault
 from autograder.maelstrom.workload import Client
 from autograder.maelstrom.workloads.transactions import Transactions
 from autograder.maelstrom.workloads.txn_list_append import TxnListAppend
 from autograder.maelstrom.workloads.txn_rw_register import TxnRwRegister
-from autograder.verdict import Verdict
 from tests.checkers.transactions import execute
 
 NOBODY = cast(Client, None)

@@ -11,7 +11,8 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.checkers import check
 from autograder.checkers.history import History
 from autograder.checkers.models.cas_store import CasStore
@@ -29,7 +30,6 @@ from autograder.maelstrom.workloads.g_set import GSet
 from autograder.maelstrom.workloads.lin_kv import LinKV
 from autograder.maelstrom.workloads.lock import Lock
 from autograder.maelstrom.workloads.unique_ids import UniqueIds
-from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
 
 G_SET = """

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from autograder.base.failure import Kind
 from autograder.cluster.runner.judgment import DIAGNOSIS_FAILED
 from autograder.cluster.runner.runs import Outcome
-from autograder.failure import Kind
 from tests.mutants.mutants import Mutant
 
 

@@ -23,10 +23,10 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.verdict import Verdict
 from autograder.course.checkoff.mutations import Kind, Mutation, Source
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.mutants.mutants import HERE, SOLUTIONS, Edit
 from tests.mutants.runner import HybridRunner
 

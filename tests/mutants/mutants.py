@@ -36,7 +36,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import LABS, REPOSITORY, own_files
+from autograder.base.catalog import LABS, REPOSITORY, own_files
 from autograder.cluster.runner.decorators import original_name
 
 HERE = Path(__file__).parent

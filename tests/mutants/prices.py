@@ -15,10 +15,10 @@ from pathlib import Path
 import click
 import msgspec
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.runner.runs import Outcome, seeds_for
 from autograder.grading.tests import ListedTest, lab_verdict, list_tests, undecided
-from autograder.verdict import TestVerdict, Verdict
 from tests import reference_runs
 from tests.mutants.mutants import HERE, SOLUTIONS, Mutant, apply, read
 from tests.mutants.runner import HybridRunner

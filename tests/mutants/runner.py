@@ -11,13 +11,13 @@ from contextlib import suppress
 from pathlib import Path
 from types import FrameType
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
+from autograder.base.verdict import Verdict
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.network_profile import NetworkProfile
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test, seeds_for
 from autograder.suites.support.marks import needs_crash_points, needs_processes
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.mutants.diagnosis import misdiagnosis
 from tests.mutants.mutants import SOLUTIONS, Mutant
 

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.verdict import AuditFinding
 from autograder.grading.suite_session import worker_cpu
 from autograder.grading.tests import enforced_rules
 from autograder.testing import Failure, Kind, Outcome, Rule, Verdict, suite_of
-from autograder.verdict import AuditFinding
 from tests.mutants import runner
 from tests.mutants.diagnosis import misdiagnosis
 from tests.mutants.mutants import (

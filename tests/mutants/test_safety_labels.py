@@ -13,9 +13,9 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
+from autograder.base.main_path import MAIN_LABS
 from autograder.cluster.runner.runs import seeds_for
-from autograder.main_path import MAIN_LABS
 from autograder.testing import Verdict, suite_of
 from tests import reference_runs
 from tests.helpers import write_root

@@ -6,9 +6,9 @@ import asyncio
 from textwrap import dedent
 from typing import NamedTuple
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Runner
-from autograder.verdict import Verdict
 from labs.node import RPCError
 from tests.helpers import write_root
 

@@ -8,7 +8,7 @@ import re
 import pytest
 
 import labs.node
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from labs.node import RPCError
 
 PAGE = (REPOSITORY / "book" / "api_node.md").read_text(encoding="utf-8")

@@ -10,9 +10,9 @@ from dataclasses import dataclass
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.notebook import explore
 from autograder.testing import scenario
-from autograder.verdict import Verdict
 from labs.node import RPCError, Unavailable, declared_errors
 from tests.helpers import run_on, write_root
 

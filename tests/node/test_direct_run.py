@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import BUILT_IN, GIVEN, REPOSITORY
+from autograder.base.catalog import BUILT_IN, GIVEN, REPOSITORY
 
 EXAMPLE = REPOSITORY / "autograder/course/authoring/example/election"
 DEBUGGER = "import runpy, sys; runpy.run_path(sys.argv[1], run_name='__main__')"

@@ -9,7 +9,7 @@ from autograder.cluster.member import State
 from autograder.play import replay
 from autograder.play.picture import Actor
 from autograder.play.replay import Question
-from autograder.suites.raft.play import Game
+from autograder.suites.raft.pictures.play import Game
 
 MOVES = {
     "submit": 6, "crash": 2, "restart": 4, "isolate": 1.5, "heal": 4, "time_out": 2,

@@ -4,7 +4,7 @@ from dataclasses import astuple, is_dataclass
 
 import pytest
 
-from autograder.checkers.labels import format_value
+from autograder.base.wording import format_value
 from autograder.play.replay import game_of
 from autograder.testing import GIVEN, Verdict, run_test
 from tests.mutants.mutants import SOLUTIONS

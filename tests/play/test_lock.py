@@ -2,7 +2,7 @@
 
 import pytest
 
-from autograder.checkers.labels import format_value
+from autograder.base.wording import format_value
 from autograder.play.replay import game_of
 from autograder.testing import GIVEN, Verdict, run_test
 from tests.helpers import write_root

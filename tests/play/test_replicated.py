@@ -6,9 +6,9 @@ from collections import Counter
 import pytest
 
 from autograder.play.replay import game_of
-from autograder.suites.replicated.play.commands import Commands
-from autograder.suites.support.fake_raft import Entry
-from autograder.suites.support.open_requests import Received
+from autograder.suites.replicated.pictures.play.commands import Commands
+from autograder.suites.support.groups.fake_raft import Entry
+from autograder.suites.support.pictures.open_requests import Received
 from autograder.testing import GIVEN, Verdict
 from tests.mutants import mutants
 from tests.mutants.mutants import DESIGNS, SOLUTIONS

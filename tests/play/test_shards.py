@@ -6,8 +6,8 @@ from collections import Counter
 import pytest
 
 from autograder.play.replay import game_of
-from autograder.suites.shards.configs import SHARDS, key_in, shard_of
-from autograder.suites.support.requests import WRONG_GROUP
+from autograder.suites.shards.harness.configs import SHARDS, key_in, shard_of
+from autograder.suites.support.operations.requests import WRONG_GROUP
 from autograder.testing import GIVEN, Verdict
 from labs.node import RPCError
 from tests.mutants import mutants

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.play.replay import Question, answer, playable_labs
 from tests.keyboard import assert_gets_every_key
 from tests.mutants.mutants import SOLUTIONS

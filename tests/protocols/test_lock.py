@@ -10,7 +10,7 @@ from unittest.mock import patch
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 from tests.protocols.detached import resume
 from tests.protocols.search import every_run

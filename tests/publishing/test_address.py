@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.version import SERIES
 from autograder.course.distribution import address, export
 from autograder.course.distribution.dev_container import CONTAINER_FILE
-from autograder.version import SERIES
 from tests.publishing.project import NAME, URL, set_address
 
 PLACEHOLDER = re.compile(r"git\+URL|clone URL|`URL`")

@@ -11,7 +11,7 @@ from importlib import metadata
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 SCRIPT = runpy.run_path(str(REPOSITORY / ".ci" / "advisories.py"))
 

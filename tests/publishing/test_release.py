@@ -11,12 +11,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.publishing.project import URL
 from tests.test_version import git, needs_git
 
 PAGES = ("README.md", "docs/install.md")
-COPIED = (*PAGES, "CITATION.cff", "pyproject.toml", "autograder/version.py")
+COPIED = (*PAGES, "CITATION.cff", "pyproject.toml", "autograder/base/version.py")
 main = runpy.run_path(str(REPOSITORY / ".ci" / "release.py"))["main"]
 
 
@@ -27,7 +27,7 @@ def _project(tmp_path, monkeypatch):
         Path(name).parent.mkdir(exist_ok=True)
         shutil.copy(REPOSITORY / name, name)
     Path("CHANGELOG.md").write_text("## Unreleased (1.0.0)\n")
-    edit("autograder/version.py", r'SERIES = ".*"', 'SERIES = "0.3"')
+    edit("autograder/base/version.py", r'SERIES = ".*"', 'SERIES = "0.3"')
     edit("pyproject.toml", r'(?m)^"?(Repository|Documentation)"? = .*\n', "")
 
 

@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.helpers import write_root
 from tests.publishing.test_ci import fake, run
 

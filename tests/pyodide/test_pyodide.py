@@ -6,7 +6,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 
 def test_missing_node_is_reported_in_one_line(tmp_path: Path) -> None:

@@ -23,9 +23,9 @@ class Traces:
         self._lab = ""
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
+        from autograder.base.verdict import Verdict
         from autograder.cluster.runner.runs import Outcome, Test
         from autograder.plugin import suite_session  # pytest must import this module first
-        from autograder.verdict import Verdict
         from tests import reference_runs
 
         runner = suite_session(session.config).runner

@@ -8,11 +8,11 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.error_codes import ErrorTable
+from autograder.base.failure import Failure, Kind
 from autograder.checkers.history import Operation
 from autograder.cluster.crash_points import FileAccess
 from autograder.cluster.trace import Event, Message, MethodCall
-from autograder.error_codes import ErrorTable
-from autograder.failure import Failure, Kind
 from autograder.report.diagram import Scene
 
 MS = 1_000

@@ -6,8 +6,8 @@ import re
 
 import pytest
 
+from autograder.base.failure import Failure, Kind
 from autograder.cluster.runner.violation import Requirement
-from autograder.failure import Failure, Kind
 from autograder.report.diagram import draw
 from autograder.report.events.blame import relevant_nodes
 from autograder.report.events.timeline import build_events

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from autograder.failure import Failure, Kind
+from autograder.base.failure import Failure, Kind
 from autograder.report.diagram import Scene, draw
 from book.figures.figure_8 import lost_entry
 from tests.report import scenes

@@ -7,7 +7,7 @@ import gc
 
 import pytest
 
-from autograder.failure import Kind
+from autograder.base.failure import Kind
 from autograder.report.code_text import fit_excerpt, format_excerpt
 from autograder.report.states.failed_run import quote_calls, summarize_state
 from autograder.testing import Requirement, run_test, suite_of

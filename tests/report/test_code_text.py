@@ -4,9 +4,9 @@ import random
 import re
 from itertools import pairwise
 
+from autograder.base.sanitize import MAX_EVIDENCE
+from autograder.base.verdict import Function, Line, TestVerdict, Verdict
 from autograder.report.code_text import bounded, excerpt_of, fit_excerpt, format_excerpt
-from autograder.sanitize import MAX_EVIDENCE
-from autograder.verdict import Function, Line, TestVerdict, Verdict
 
 RELEASED = """\
 at 4.000 s, n1 ran the end of add in app/bank.py:

@@ -12,14 +12,14 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.task_report import WAITING_HEADING
 from autograder.report.diagram import MAX_SVG_BYTES, Scene, draw
 from autograder.report.render.diagram_data import Drawing
 from autograder.report.render.html import render_failure
 from autograder.report.render.layout import compute_layout
 from autograder.suites.mapreduce.test_network import test_unreliable_network as unreliable_network
-from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 from tests.report import scenes

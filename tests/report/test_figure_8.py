@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
+from autograder.base.verdict import Verdict
 from autograder.report.render.diagram_data import Drawing
-from autograder.verdict import Verdict
 from book.figures.figure_8 import figure_8, lost_entry
 from book.figures.runs import Run, run
 from tests.mutants.mutants import SOLUTIONS

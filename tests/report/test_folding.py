@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
-from autograder.failure import Failure, Kind
+from autograder.base.failure import Failure, Kind
 from autograder.report.diagram import MAX_SVG_BYTES, Scene, draw
 from autograder.report.events.folding import MAX_OPEN, fold_label, single_gaps
 from autograder.report.events.model import DiagramEvent

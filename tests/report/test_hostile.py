@@ -12,11 +12,11 @@ from html.parser import HTMLParser
 import pytest
 from rich.console import Console
 
+from autograder.base.sanitize import UNSAFE_CHARACTER
+from autograder.base.verdict import Grade, LabVerdict, TestVerdict, Verdict
 from autograder.report import terminal
 from autograder.report.diagram import draw
 from autograder.report.page import grade_page
-from autograder.sanitize import UNSAFE_CHARACTER
-from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
 from tests.report.conftest import Reader
 from tests.report.scenes import ATTACKS, hostile
 

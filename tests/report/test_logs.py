@@ -5,6 +5,7 @@ from __future__ import annotations
 import msgspec
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.history import History
 from autograder.cluster.trace import Message, Trace
 from autograder.cluster.transcript import RUN_LIMIT, Transcript
@@ -12,7 +13,6 @@ from autograder.report.logs import page
 from autograder.report.logs.page import log_page
 from autograder.report.logs.rows import Row, all_rows
 from autograder.report.logs.text import Log, log_lines
-from autograder.verdict import Verdict
 from labs.node.hosts import limits
 from labs.node.hosts.control import Note
 from tests.keyboard import assert_gets_every_key

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.runs import Test, seeds_for
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.folding import MAX_OPEN
 from autograder.report.events.lanes import readable_names
 from autograder.report.render.diagram_data import Drawing
-from autograder.verdict import Verdict
 from tests.helpers import run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 

@@ -7,11 +7,11 @@ import re
 
 import msgspec
 
+from autograder.base.verdict import Function, Grade, LabVerdict, Line, TestVerdict, Verdict
 from autograder.report.code_text import format_excerpt
 from autograder.report.diagram import Scene, draw
 from autograder.report.page import MAX_EMBEDDED_EVENTS, grade_page
 from autograder.report.summary import undecided_suffix
-from autograder.verdict import Function, Grade, LabVerdict, Line, TestVerdict, Verdict
 from tests.report import scenes
 from tests.report.conftest import Reader
 

@@ -2,9 +2,9 @@
 
 import random
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.steps import steps_of
 from autograder.report.plain_markdown import markdown_rows
-from autograder.steps import steps_of
 
 TEXT = """\
 Read **the

@@ -10,8 +10,8 @@ from syrupy.assertion import SnapshotAssertion
 
 from autograder.report.diagram import draw
 from autograder.report.render.diagram_data import Drawing
-from autograder.suites.raft.diagram.history import GroupHistory
-from autograder.suites.raft.diagram.inference import infer_history
+from autograder.suites.raft.pictures.diagram.history import GroupHistory
+from autograder.suites.raft.pictures.diagram.inference import infer_history
 from tests.report.scenes import ATTACKS, MS, RunBuilder, started
 
 Entries = list[tuple[int, Any]]  # term and command of each

@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import SUITES
+from autograder.base.catalog import SUITES
 from autograder.cluster import rules
 from autograder.cluster.plan_keys import replay_key
 from autograder.cluster.rules import Rule, describe
-from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.harness.job import Job
 from autograder.testing import First, is_reply, is_request
 
 # Factories of rules with descriptions, by the name that suites call. A test below checks each.

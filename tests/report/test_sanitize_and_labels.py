@@ -9,10 +9,10 @@ import msgspec
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
+from autograder.base.error_codes import ErrorTable
+from autograder.base.sanitize import attributes, block, escaped, line, script_json
 from autograder.checkers import labels
 from autograder.checkers.history import Operation
-from autograder.error_codes import ErrorTable
-from autograder.sanitize import attributes, block, escaped, line, script_json
 
 
 @pytest.mark.parametrize(

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
-from autograder.failure import Failure, Kind
+from autograder.base.failure import Failure, Kind
 from autograder.report.diagram import draw
-from autograder.suites.shards.configs import key_in, shard_of
+from autograder.suites.shards.harness.configs import key_in, shard_of
 from tests.report.scenes import RunBuilder
 
 KEY, OTHER = key_in(3), key_in(4)

@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import pytest
 
+from autograder.base.failure import Failure, Kind
 from autograder.course.class_report.anonymize import Anonymizer
-from autograder.failure import Failure, Kind
 from autograder.report.diagram import draw
 from autograder.report.states.page_data import Position, page_data
 from book.figures import run

@@ -10,11 +10,12 @@ import pytest
 from msgspec.structs import replace
 from rich.console import Console
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.failure import Failure, Kind, Rule
+from autograder.base.verdict import Grade, LabVerdict, TestVerdict, Verdict
 from autograder.cluster.runner.task_report import FAILED_HEADING, WAITING_HEADING
 from autograder.course.gradescope.results import _build_overview
 from autograder.course.nbgrader.feedback_html import _render_overview
-from autograder.failure import Failure, Kind, Rule
 from autograder.grading.notebook.display import ResultsTable
 from autograder.grading.tests import enforced_rules, list_tests, sum_up
 from autograder.report import terminal
@@ -23,7 +24,6 @@ from autograder.report.page import grade_page
 from autograder.report.page import tests_to_illustrate as illustrated
 from autograder.report.rule_status import Status, rule_statuses
 from autograder.report.summary import describe_total, group_failures
-from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
 
 ONE, TWO, THREE = LABS["lock"].rules[:3]
 UNSAFE = Failure(Kind.SAFETY, ONE, "One holder.", "mutual exclusion", faults=("n1 crashes",))

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.course.distribution.suite_files import without_other_suites
 from book.tooling.import_graph import project_files, reached_from
 
@@ -33,7 +33,10 @@ def test_raft_labels_need_no_import_of_the_suite() -> None:
 
 
 def test_dependency_tracking_finds_the_lab_diagrams() -> None:
-    expected = {"autograder/suites/raft/diagram/labels.py", "autograder/suites/shards/diagram.py"}
+    expected = {
+        "autograder/suites/raft/pictures/diagram/labels.py",
+        "autograder/suites/shards/pictures/diagram.py",
+    }
     assert expected <= lab_diagram_files()
 
 

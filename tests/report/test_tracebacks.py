@@ -7,8 +7,9 @@ from textwrap import dedent, indent
 import msgspec
 import pytest
 
+from autograder.base.failure import Failure, Kind
+from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.tracebacks import sanitized_chain
-from autograder.failure import Failure, Kind
 from autograder.grading.notebook.display import ResultsTable
 from autograder.report.code_text import format_excerpt
 from autograder.report.failure_text import failure_fields, format_failure
@@ -17,7 +18,6 @@ from autograder.report.short_report import short_report
 from autograder.report.states.failed_run import quote_calls
 from autograder.report.summary import problem_lines
 from autograder.testing import Requirement, run_test, suite_of
-from autograder.verdict import TestVerdict
 from labs.node.hosts import control
 from tests.helpers import write_root
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from autograder.failure import Failure, Kind
+from autograder.base.failure import Failure, Kind
 from autograder.report.diagram import draw
 from tests.report.scenes import RunBuilder
 

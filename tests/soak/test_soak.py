@@ -10,7 +10,7 @@ from contextlib import closing
 import psutil
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.soak.trials import (
     BURNER,
     INLINE,

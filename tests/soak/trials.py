@@ -17,10 +17,10 @@ from pathlib import Path
 from textwrap import indent
 from typing import NamedTuple
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.verdict import Verdict
 from autograder.cluster.network_profile import NetworkProfile, seed_for_run
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.checkers.agreement import DECIDED, compare
 from tests.mutants.mutants import HERE as MUTANTS
 from tests.mutants.mutants import SOLUTIONS, all_mutants, apply, read

@@ -1,7 +1,7 @@
 """Makes a test's subprocesses cheaper, when this directory is on PYTHONPATH.
 
 Garbage collections are about a third of the cost of starting and exiting Jupyter's programs. This does not
-import `autograder.garbage`, because a test may run another copy of that package.
+import `autograder.base.garbage`, because a test may run another copy of that package.
 """
 
 import atexit

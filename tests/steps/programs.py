@@ -40,7 +40,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
 from autograder.cluster.runner.runs import Outcome, seeds_for
 from autograder.testing import Verdict, suite_of
 from tests.helpers import write_root

@@ -6,17 +6,17 @@ from itertools import pairwise
 import msgspec
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
-from autograder.failure import Failure, Kind, Traceback
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.failure import Failure, Kind, Traceback
+from autograder.base.main_path import MAIN_LABS
+from autograder.base.steps import steps_named, steps_of
+from autograder.base.verdict import TestVerdict, Verdict
 from autograder.grading.progress.checklist import checklist_of
 from autograder.grading.progress.position import Position, code_digest, write_position
 from autograder.grading.progress.stages import progress_of_run
 from autograder.grading.progress.unwritten import find_stubs, may_use
 from autograder.grading.tests import all_tests, list_tests, sum_up
-from autograder.main_path import MAIN_LABS
 from autograder.report.progress import Stage, describe_own_layers, progress_report, progress_total
-from autograder.steps import steps_named, steps_of
-from autograder.verdict import TestVerdict, Verdict
 from tests.steps.programs import write_program
 
 RAFT = LABS["raft"]

@@ -10,12 +10,12 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.main_path import MAIN_LABS
+from autograder.base.steps import Step, steps_named, steps_of
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
 from autograder.grading.progress.checklist import checklist_of
 from autograder.grading.tests import OWN_LAYERS
-from autograder.main_path import MAIN_LABS
-from autograder.steps import Step, steps_named, steps_of
 from tests.mutants.runner import HybridRunner
 from tests.steps.programs import failures, mistakes_of, program, step_files, survival, write_program
 from tests.suites.alternatives import DESIGNS

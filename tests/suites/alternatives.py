@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
 from autograder.cluster.runner.decorators import original_name
 from autograder.grading import tests as suites
 

@@ -10,7 +10,7 @@ from importlib.util import source_from_cache
 from pathlib import Path
 from unittest.mock import patch
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.course.distribution import export
 
 _DIRECTORIES = tuple(f"{REPOSITORY / name}/" for name in ("autograder", "labs", "solutions"))

@@ -10,7 +10,7 @@ import shutil
 from itertools import product
 from pathlib import Path
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.cluster.runner.decorators import original_name
 from autograder.testing import suite_of
 from tests.mutants.mutants import SOLUTIONS

@@ -7,13 +7,14 @@ from unittest.mock import Mock
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.runs import Test
 from autograder.suites.exactly_once import test_losses as once_losses
 from autograder.suites.exactly_once import test_memory as once_memory
 from autograder.suites.exactly_once import test_sessions as once_sessions
 from autograder.suites.gossip import test_log, test_unique_ids
-from autograder.suites.gossip.outages import OUTAGE, extend_message_limit
+from autograder.suites.gossip.harness.outages import OUTAGE, extend_message_limit
 from autograder.suites.kv import test_losses as kv_losses
 from autograder.suites.lease import test_leases
 from autograder.suites.lock import test_holders
@@ -21,7 +22,6 @@ from autograder.suites.replicated import test_clerk as replicated_clerk
 from autograder.suites.replicated import test_once, test_snapshots, test_submit
 from autograder.suites.shards import test_mover, test_movers
 from autograder.suites.twopc import test_clerk as twopc_clerk
-from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on, write_root
 
 # Many requests queue on this server's lock at once, and their tasks leave garbage behind.

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.runs import Test, seeds_for
-from autograder.verdict import Verdict
 from tests.mutants.runner import HybridRunner
 from tests.suites.alternatives import DESIGNS, by_design
 

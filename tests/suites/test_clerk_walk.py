@@ -2,8 +2,8 @@
 
 import pytest
 
-from autograder.suites.replicated.contracts import EXACT_CLERK
-from autograder.suites.support.clerk_walk import (
+from autograder.suites.replicated.checks import EXACT_CLERK
+from autograder.suites.support.clerks.walk import (
     LOST_REPLY,
     LOST_REQUEST,
     ClerkWalk,

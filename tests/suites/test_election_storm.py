@@ -2,7 +2,7 @@
 
 import pytest
 
-from autograder.suites.raft.livelock import LivelockDetector
+from autograder.suites.raft.checks.livelock import LivelockDetector
 from autograder.testing import Violation
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from autograder.checkers.history import Operation
 from autograder.cluster.runner.violation import Violation
-from autograder.suites.support.appends import check_appends, unique
+from autograder.suites.support.stores.appends import check_appends, unique
 
 
 def append(client: str, number: int, old: str | None, key: str = "k") -> Operation:

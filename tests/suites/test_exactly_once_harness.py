@@ -9,13 +9,13 @@ from unittest.mock import Mock
 import msgspec
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster, rules
 from autograder.cluster.trace import Message
-from autograder.suites.exactly_once.harness import Clerk, start
-from autograder.suites.exactly_once.memory import batches, limit_growth
+from autograder.suites.exactly_once.checks.memory import batches, limit_growth
+from autograder.suites.exactly_once.harness.store import Clerk, start
 from autograder.testing import First, is_request
-from autograder.verdict import Verdict
 from tests.helpers import run_on
 
 SOLUTIONS = REPOSITORY / "solutions"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from autograder.suites.exactly_once.harness import start
+from autograder.suites.exactly_once.harness.store import start
 from autograder.testing import Kind
 from tests.helpers import run_on
 from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply

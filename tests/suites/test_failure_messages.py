@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from autograder.cluster.runner.runs import Test
-from autograder.suites.mapreduce.output import WrongOutput, check_values
+from autograder.suites.mapreduce.checks.output import WrongOutput, check_values
 from autograder.suites.storage import test_file
 from autograder.testing import suite_of
 from tests.helpers import run_on

@@ -8,14 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Test
-from autograder.suites.replicated.group import CLERK, start_group
-from autograder.suites.support.fake_raft import FAKE_RAFT, start_server
-from autograder.suites.support.simulated_group import SimulatedGroup
-from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.verdict import Verdict
+from autograder.suites.replicated.harness.group import CLERK, start_group
+from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
+from autograder.suites.support.groups.fake_raft import FAKE_RAFT, start_server
+from autograder.suites.support.groups.simulated_group import SimulatedGroup
 from tests.helpers import USUAL_SEED, run_on
 
 

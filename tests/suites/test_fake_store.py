@@ -8,10 +8,15 @@ from typing import Any
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
-from autograder.suites.lease.resource import Resource
-from autograder.suites.support.fake_store import FakeStore, ReplyMode, always_maybe, unreliable
-from autograder.verdict import Verdict
+from autograder.suites.lease.harness.resource import Resource
+from autograder.suites.support.stores.fake_store import (
+    FakeStore,
+    ReplyMode,
+    always_maybe,
+    unreliable,
+)
 from labs.node import KeyDoesNotExist, MalformedRequest, PreconditionFailed, RPCError
 from tests.helpers import run_on
 

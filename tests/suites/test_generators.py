@@ -9,8 +9,8 @@ from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.report.diagram_input import cause_fields
-from autograder.suites.support.pauses import pause_points
-from autograder.suites.support.walks import Walk, action, run_walks
+from autograder.suites.support.scenarios.pauses import pause_points
+from autograder.suites.support.scenarios.walks import Walk, action, run_walks
 from autograder.testing import GIVEN, Failure, Kind, Verdict, run_test, variants
 from tests.mutants.mutants import SOLUTIONS
 

@@ -6,11 +6,11 @@ import asyncio
 
 import pytest
 
-from autograder.suites.gossip.broadcast_scenarios import read, try_broadcast
-from autograder.suites.gossip.harness import set_up
+from autograder.base.verdict import Verdict
+from autograder.suites.gossip.harness.nodes import set_up
+from autograder.suites.gossip.scenarios.broadcast import read, try_broadcast
 from autograder.suites.gossip.test_broadcast_fast import NODE
 from autograder.testing import Broadcast, Cluster, Load
-from autograder.verdict import Verdict
 from tests.helpers import run_on
 from tests.mutants.mutants import SOLUTIONS
 

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.variants import variants_of
 from autograder.maelstrom import validation
 from autograder.suites.gossip import test_counter
-from autograder.suites.gossip.harness import start_pair
+from autograder.suites.gossip.harness.nodes import start_pair
 from autograder.testing import Cluster
-from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
 from tests.mutants.mutants import SOLUTIONS
 

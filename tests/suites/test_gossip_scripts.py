@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import closing
 from pathlib import Path
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.shrinking.shrinker import Shrinker

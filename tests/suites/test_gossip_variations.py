@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from autograder.base.verdict import Verdict
 from autograder.suites.gossip.test_log_on_lin_kv import test_lin_kv_log_through_cuts as through_cuts
-from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
 from tests.mutants.mutants import SOLUTIONS
 

@@ -6,14 +6,14 @@ import asyncio
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.runs import Test
 from autograder.suites.replicated import test_groups
-from autograder.suites.replicated.fakes import FakeGroup
-from autograder.suites.replicated.group import CLERK
-from autograder.suites.support.group import Group
-from autograder.suites.support.versioned_clerk import MAX_PROCESS_RATE, OPERATION_TIMEOUT
+from autograder.suites.replicated.harness.fakes import FakeGroup
+from autograder.suites.replicated.harness.group import CLERK
+from autograder.suites.support.clerks.versioned_clerk import MAX_PROCESS_RATE, OPERATION_TIMEOUT
+from autograder.suites.support.groups.group import Group
 from autograder.testing import Cluster
-from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS
 

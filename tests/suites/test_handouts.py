@@ -8,11 +8,11 @@ from importlib import import_module
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
+from autograder.base.main_path import MAIN_LABS
 from autograder.cluster.runner.decorators import RULES, citations_of
 from autograder.grading import tests
 from autograder.grading.handout_rules import rules_in, with_budgets
-from autograder.main_path import MAIN_LABS
 from autograder.testing import Requirement
 
 ROW = re.compile(r"^\| `(test_\w+)\.py`: .+ \| (\d+) \|$", re.MULTILINE)

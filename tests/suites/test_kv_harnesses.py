@@ -7,15 +7,15 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Test
-from autograder.suites.kv import harness as kv
-from autograder.suites.lease import harness as lease
-from autograder.suites.lock import critical_sections
-from autograder.suites.support.fake_store import FakeStore
-from autograder.suites.support.versioned_clerk import Result
+from autograder.suites.kv.harness import store as kv
+from autograder.suites.lease.harness import holders as lease
+from autograder.suites.lock import harness
+from autograder.suites.support.clerks.versioned_clerk import Result
+from autograder.suites.support.stores.fake_store import FakeStore
 from autograder.testing import First, is_reply, is_request, within
-from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
 
 PROBE = """
@@ -138,7 +138,7 @@ def test_wrong_put_outcome_is_reported_with_the_expected_ones(root: Path) -> Non
 
 def test_second_holder_of_a_lock_is_reported(root: Path) -> None:
     async def test(cluster: Cluster) -> None:
-        sections = await critical_sections.start(cluster, FakeStore(cluster), clients=2)
+        sections = await harness.start(cluster, FakeStore(cluster), clients=2)
         for client in sections.clients:
             await sections.enter(client, "a")
             await asyncio.sleep(1)
@@ -148,7 +148,7 @@ def test_second_holder_of_a_lock_is_reported(root: Path) -> None:
 
 def test_timeout_lists_waiters_and_holders(root: Path) -> None:
     async def test(cluster: Cluster) -> None:
-        sections = await critical_sections.start(cluster, FakeStore(cluster), clients=2)
+        sections = await harness.start(cluster, FakeStore(cluster), clients=2)
         one, two = sections.clients
         await sections.enter(one, "a")
         await within(1, sections.enter(two, "never"), sections.describe_waiters)
@@ -161,7 +161,7 @@ def test_timeout_lists_waiters_and_holders(root: Path) -> None:
 
 def test_free_lock_that_is_not_acquired_is_reported_as_a_timeout(root: Path) -> None:
     async def test(cluster: Cluster) -> None:
-        sections = await critical_sections.start(cluster, FakeStore(cluster))
+        sections = await harness.start(cluster, FakeStore(cluster))
         await sections.must_enter(sections.clients[0], "never")
 
     expected = "timed out after 5 s; expected: c1 acquires the lock 'never', which no client holds"
@@ -170,7 +170,7 @@ def test_free_lock_that_is_not_acquired_is_reported_as_a_timeout(root: Path) -> 
 
 def test_maybe_that_escapes_from_acquire_is_reported(root: Path) -> None:
     async def test(cluster: Cluster) -> None:
-        sections = await critical_sections.start(cluster, FakeStore(cluster))
+        sections = await harness.start(cluster, FakeStore(cluster))
         await sections.enter(sections.clients[0], "maybe")
 
     assert "c1's acquire of the lock 'maybe' raised Maybe (who knows)" in failure_of(root, test)

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.runs import Test
 from autograder.suites.kv import test_doubt, test_losses, test_pace
-from autograder.suites.kv.harness import RETRIED, start_clerks
+from autograder.suites.kv.harness.store import RETRIED, start_clerks
 from autograder.testing import Cluster, First
-from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
 
 SOLUTIONS = REPOSITORY / "solutions"

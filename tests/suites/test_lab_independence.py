@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY, SUITES
+from autograder.base.catalog import LABS, REPOSITORY, SUITES
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.decorators import fallback_of
 from autograder.cluster.runner.runs import Test
 from autograder.grading.grade import GradingRequest, grade
 from autograder.grading.tests import list_tests
 from autograder.suites.lock import test_own_store as own_store
-from autograder.verdict import Verdict
 from labs.node.hosts.load import module_name
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import DESIGNS, SOLUTIONS, apply, mutants_of

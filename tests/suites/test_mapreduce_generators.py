@@ -10,10 +10,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from autograder.suites.mapreduce import generated
+from autograder.base.verdict import Verdict
 from autograder.suites.mapreduce.apps.pairs import Traced
+from autograder.suites.mapreduce.scenarios import generated
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.helpers import run_on
 from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
 from tests.suites.test_mapreduce_diagnosis import COORDINATOR, WORKER, run

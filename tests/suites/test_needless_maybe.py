@@ -2,10 +2,10 @@
 
 import pytest
 
-from autograder.suites.kv.harness import start_clerks
-from autograder.suites.support.versioned_clerk import Result
+from autograder.base.verdict import Verdict
+from autograder.suites.kv.harness.store import start_clerks
+from autograder.suites.support.clerks.versioned_clerk import Result
 from autograder.testing import First, is_request, suite_of
-from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on, write_root
 from tests.mutants.mutants import HERE, read
 from tests.suites.test_allowed_variations import replaced, solution

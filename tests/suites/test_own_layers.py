@@ -7,12 +7,12 @@ from itertools import count
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.runs import seeds_for
 from autograder.report.diagram_input import Scene
-from autograder.suites.raft.diagram.timeline import raft_timeline
-from autograder.suites.support.own_layers import lower_lab
+from autograder.suites.raft.pictures.diagram.timeline import raft_timeline
+from autograder.suites.support.own_layers.repeats import lower_lab
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, Edit, Mutant, Recipe, apply, read
 from tests.suites.stacks import STACKED_LABS, build, layers_of, stack_tests

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.decorators import points_of
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED
 from tests.mutants.runner import HybridRunner
 

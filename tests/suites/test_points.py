@@ -6,10 +6,10 @@ import re
 
 import pytest
 
-from autograder.catalog import LABS, SUITES
+from autograder.base.catalog import LABS, SUITES
+from autograder.base.steps import steps_of
 from autograder.cluster.runner.decorators import original_name
 from autograder.grading.tests import OWN_LAYERS, all_tests, list_tests
-from autograder.steps import steps_of
 from tests.suites.test_handouts import handout
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.cluster.runner.runs import Outcome
 from autograder.grading import tests
 from autograder.report.diagram_input import Scene

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from autograder.base.verdict import Verdict
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.helpers import run_on
 from tests.mutants.mutants import (
     HERE,

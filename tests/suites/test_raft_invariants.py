@@ -9,7 +9,7 @@ import pytest
 
 from autograder.cluster import Cluster
 from autograder.cluster.trace import Trace
-from autograder.suites.raft.invariants import Figure3
+from autograder.suites.raft.checks.invariants import Figure3
 from tests.report.test_raft import Servers
 
 

@@ -14,7 +14,7 @@ from unittest.mock import patch
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Runner, Settings

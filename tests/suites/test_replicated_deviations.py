@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.replay import Loop
 from autograder.testing import Cluster, Kind, suite_of
-from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS, apply
 from tests.suites.test_own_layers import edited

@@ -8,19 +8,19 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.checkers import VersionedStore
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Test
 from autograder.cluster.runner.violation import assert_linearizable
-from autograder.suites.replicated.group import CLERK, start_own, start_workload
+from autograder.suites.replicated.harness.group import CLERK, start_own, start_workload
 from autograder.suites.replicated.test_groups import (
     MAX_LOG,
     all_faults,
     split,
 )
-from autograder.suites.support.group import Workload
-from autograder.verdict import Verdict
+from autograder.suites.support.groups.group import Workload
 from tests.helpers import USUAL_SEED, run_on
 
 pytestmark = pytest.mark.lab("replicated")

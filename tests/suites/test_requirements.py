@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.cluster.runner.decorators import citations_of
 from autograder.testing import suite_of
 

@@ -7,10 +7,10 @@ from shutil import copytree
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.suites.replicated import test_snapshots
 from autograder.suites.shards import requirements, test_clerk
-from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS
 

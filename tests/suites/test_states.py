@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.rules import lose
@@ -14,7 +15,6 @@ from autograder.cluster.runner.decorators import fallback
 from autograder.cluster.runner.variants import cases, variants
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.suites.seeds import runs_of
-from autograder.verdict import Verdict
 from labs.node import CallTimeout
 from tests.helpers import run_on, runner
 

@@ -9,10 +9,10 @@ import re
 import msgspec
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.suites.twopc import test_transactions
-from autograder.suites.twopc.ledger import GROUPS, group_of_key
-from autograder.suites.twopc.monitor import Decision, Monitor
+from autograder.suites.twopc.checks.ledger import GROUPS, group_of_key
+from autograder.suites.twopc.checks.monitor import Decision, Monitor
 from autograder.testing import Verdict, run_test, suite_of
 from labs.twopc.config import Config
 from tests.mutants import mutants

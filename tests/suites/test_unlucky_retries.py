@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.verdict import Verdict
 from autograder.cluster.network_profile import NetworkProfile
-from autograder.suites.storage.service import start_service
+from autograder.suites.storage.scenarios.service import start_service
 from autograder.testing import rules, suite_of
-from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
 from tests.mutants.mutants import SOLUTIONS
 from tests.suites.test_allowed_variations import replaced, solution

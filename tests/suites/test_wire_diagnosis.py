@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster import Cluster
 from autograder.report.failure_text import observed_text
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import start
+from autograder.suites.kv.harness.store import start
 from autograder.suites.lock import requirements as lock
 from autograder.testing import First, Kind, Requirement, is_request, suite_of
 from tests.helpers import run_on, write_root

@@ -9,11 +9,11 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.violation import record_of
 from autograder.cluster.trace import Event, Trace
-from autograder.suites.support.wire import cites
+from autograder.suites.support.explanations.wire import cites
 from autograder.testing import Failure, Kind, Requirement, Violation, suite_of
 from tests.helpers import run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, read
@@ -89,6 +89,6 @@ def test_no_suite_or_game_reads_a_description() -> None:
         if isinstance(node.ctx, ast.Load)
     }
     assert readers == {
-        "suites/quorum/diagram.py",  # decodes the JSON body in a row of a diagram
-        "suites/quorum/harness.py",  # quotes the active faults in a message
+        "suites/quorum/pictures/diagram.py",  # decodes the JSON body in a row of a diagram
+        "suites/quorum/harness/store.py",  # quotes the active faults in a message
     }

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from autograder.suites.support.group import Workload
+from autograder.suites.support.groups.group import Workload
 from autograder.testing import REPOSITORY, Verdict, kv, run_test
 
 

@@ -25,7 +25,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
 from autograder.course.grades.ledger import read_ledger
 from autograder.course.runner.result_store import decode_record
 from autograder.course.settings.course_toml import included_tests, read_settings

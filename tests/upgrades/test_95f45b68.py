@@ -18,10 +18,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from autograder.base.steps import Step, encode_steps
 from autograder.course.distribution.manifest import MANIFEST_FILE, read_manifest
 from autograder.course.grades.ledger import read_ledger
 from autograder.course.runner.result_store import decode_record
-from autograder.steps import Step, encode_steps
 from tests.course.clone import Clone
 from tests.course.nbgrader.courses import ACTIVATED, scores
 from tests.course.own_labs.steps import run

@@ -20,7 +20,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.course.distribution.manifest import MANIFEST_FILE, read_manifest
 from autograder.course.grades.ledger import read_ledger
 from autograder.course.runner.result_store import decode_record
@@ -151,19 +151,20 @@ def test_a_printed_plan_with_network_faults_is_accepted(data: Path, mutant: str)
 
 @pytest.mark.slow
 def test_a_test_with_the_twopc_helpers_of_the_release_passes() -> None:
-    from autograder.suites.twopc import harness, scenarios, scripted_coordinator, scripted_peers
+    from autograder.suites.twopc.harness import nodes, scripted_coordinator, scripted_peers
+    from autograder.suites.twopc.scenarios import whole_store
 
     async def participant(cluster) -> None:
         tc = await scripted_coordinator.start(cluster, scripted_coordinator.Fault(servers=3))
         transaction = await tc.prepared(writes={"alice": "1"})
-        for fault in harness.change_leader, harness.restart, harness.restart_from_snapshot:
+        for fault in nodes.change_leader, nodes.restart, nodes.restart_from_snapshot:
             await fault(tc.group)
         await tc.commit(transaction)
         await tc.must_get("alice", ("1", 1), f"{tc.name(transaction)} committed")
-        assert "alice" in await harness.take_snapshot(tc.group)
+        assert "alice" in await nodes.take_snapshot(tc.group)
 
     async def coordinator(cluster) -> None:
-        await scenarios.crash_everywhere(await scripted_peers.start(cluster), client_retries=True)
+        await whole_store.crash_everywhere(await scripted_peers.start(cluster), client_retries=True)
 
     for test in participant, coordinator:
         outcome = run_test(test, REPOSITORY / "solutions", host="inline")

@@ -20,7 +20,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.course.lms.imports import SAMPLES, bring_in
 from tests.services.store.test_commands import command
 from tests.upgrades.archives import extract

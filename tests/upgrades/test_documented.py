@@ -14,7 +14,7 @@ import click
 import pytest
 
 from autograder.__main__ import autograder
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 HERE = Path(__file__).parent
 # Each line is a `module`, a `module:name.member`, or a `file.py:Class` in `book/programs`.

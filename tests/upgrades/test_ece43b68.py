@@ -18,13 +18,13 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.own_labs import read_lab, read_record
 from autograder.course.distribution.manifest import read_manifest
 from autograder.course.distribution.update import LAB_MANIFEST
 from autograder.course.grades.last_seen import read_last_seen
 from autograder.course.grades.ledger import read_ledger
 from autograder.course.runner.result_store import decode_record
 from autograder.course.settings.lab_origin import find_source, require_current
-from autograder.own_labs import read_lab, read_record
 from autograder.testing import Outcome, Verdict, run_test
 from tests.course.clone import Clone
 from tests.course.nbgrader.courses import ACTIVATED, scores

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.settings.course_toml import parse_settings
 from autograder.grading import selection
 

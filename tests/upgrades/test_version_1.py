@@ -15,12 +15,12 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from autograder.base.verdict import Grade
 from autograder.course.errors import CourseError
 from autograder.course.runner.grade_one import hash_files
 from autograder.course.runner.result_store import Record, ResultStore
 from autograder.course.settings.course_toml import apply_weights, read_settings
 from autograder.course.submissions.students import Student, collect_submission, list_students
-from autograder.verdict import Grade
 from tests.course.classes import LOCK, autograder
 from tests.course.clone import LOCK_COURSE, Clone, copy_project
 from tests.services.kv.services import served

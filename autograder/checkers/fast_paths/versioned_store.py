@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from autograder.base.error_codes import MAYBE
 from autograder.checkers.calls import is_definite
 from autograder.checkers.conflict import Conflict, require_initial_state
 from autograder.checkers.fast_paths import numbered_states
@@ -17,7 +18,6 @@ from autograder.checkers.fast_paths.transition_times import TransitionTimes
 from autograder.checkers.history import Operation
 from autograder.checkers.model import MISMATCH, MISSING, State
 from autograder.checkers.timeline import Subhistory
-from autograder.error_codes import MAYBE
 
 NO_KEY, WRONG_VERSION = MISSING.code, MISMATCH.code
 _INVALID_VERSION = -1  # a version that no key has

@@ -10,9 +10,9 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import IO, Any, NamedTuple
 
+from autograder.base.text_files import NotText, decode_text
 from autograder.checkers.histories import edn
 from autograder.checkers.histories.values import Notation, brief, name_of, pairs_of, plain
-from autograder.text_files import NotText, decode_text
 
 MAX_HISTORY_BYTES = 1 << 30  # the maximum size of a history in bytes, after decompression
 COMPRESSED = {

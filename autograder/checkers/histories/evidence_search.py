@@ -9,6 +9,7 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Model, Operation, check
 from autograder.checkers.calls import is_open
 from autograder.checkers.check import split_by_key
@@ -19,7 +20,6 @@ from autograder.checkers.search import Search
 from autograder.checkers.timeline import Subhistory, timeline
 from autograder.checkers.transactions import LEVELS
 from autograder.checkers.transactions.execution_search import find_witness
-from autograder.verdict import Verdict
 
 # The states of a register are small, so many more of them are affordable.
 REGISTER_EFFORT = 20 * DEFAULT_EFFORT

@@ -9,6 +9,7 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Finding, InvalidHistory, Model, Operation, check
 from autograder.checkers.check import DEFAULT_BUDGET
 from autograder.checkers.histories.adapters import UNSET, adapt
@@ -25,7 +26,6 @@ from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.steps import TXN
 from autograder.checkers.histories.transactions import adapt_transactions, check_transactions
 from autograder.checkers.model import VARIADIC
-from autograder.verdict import Verdict
 
 __all__ = ["Judged", "decide", "first_wrong", "judge", "order"]
 

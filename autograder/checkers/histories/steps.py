@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from autograder.base.wording import counted
 from autograder.checkers.histories.entries import ParsedEntry
 from autograder.checkers.histories.values import SEQUENCE, BadValue, Notation, exact, name_of
-from autograder.checkers.labels import counted
 
 TXN = "txn"
 VERBS = {"read": "r", "write": "w"}  # other spellings of the steps of a transaction

@@ -7,6 +7,7 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
 from autograder.checkers.histories.adapters import exact_operation, reject_independent_keys
 from autograder.checkers.histories.edn import Atom
@@ -16,7 +17,6 @@ from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.values import Notation, render
 from autograder.checkers.transactions import LEVELS, judge_transactions
 from autograder.checkers.transactions.execution_search import find_witness
-from autograder.verdict import Verdict
 
 
 def adapt_transactions(recording: Recording, level: str) -> list[Operation]:

@@ -16,6 +16,7 @@ which Maelstrom's polls never use. Start reading at `judge_offsets`.
 
 from __future__ import annotations
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.finding import Finding, Judgement
 from autograder.checkers.history import History
 from autograder.checkers.kafka_log import stats
@@ -31,7 +32,6 @@ from autograder.checkers.kafka_log.order import (
     find_wrong_poll,
 )
 from autograder.checkers.kafka_log.records import Records, find_failed_final_request
-from autograder.verdict import Verdict
 
 
 def judge_offsets(

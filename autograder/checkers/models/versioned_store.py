@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from autograder.base.error_codes import MAYBE
 from autograder.checkers.explanations import describe_outcome
 from autograder.checkers.fast_paths import versioned_store
 from autograder.checkers.history import Operation, quote_key, short
 from autograder.checkers.model import MISMATCH, MISSING, Model, Outcome
-from autograder.error_codes import MAYBE
 
 
 def apply(state: tuple[Any, int], operation: Operation) -> Outcome:

@@ -25,6 +25,7 @@ from dataclasses import dataclass
 from itertools import groupby, pairwise
 from typing import Any, NamedTuple
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.finding import Finding
 from autograder.checkers.history import Operation
 from autograder.checkers.transactions import lists, registers
@@ -38,7 +39,6 @@ from autograder.checkers.transactions.transaction import (
     index_transactions,
     values_of,
 )
-from autograder.verdict import Verdict
 
 Choice = tuple[int, int]  # two writers of a key, in the order in which they were scheduled
 

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from itertools import chain
 from typing import Any
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.finding import Finding, Judgement
 from autograder.checkers.history import Operation
 from autograder.checkers.transactions import (
@@ -26,7 +27,6 @@ from autograder.checkers.transactions.transaction import (
     TransactionIndex,
     index_transactions,
 )
-from autograder.verdict import Verdict
 
 
 def judge_transactions(

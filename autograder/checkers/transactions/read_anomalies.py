@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from autograder.base.error_codes import error_name
 from autograder.checkers.history import Operation
 from autograder.checkers.transactions.transaction import (
     READ,
@@ -18,7 +19,6 @@ from autograder.checkers.transactions.transaction import (
     reply_mismatch,
     values_of,
 )
-from autograder.error_codes import error_name
 
 
 def malformed_replies(history: list[Operation], lists: bool) -> Iterator[Anomaly]:

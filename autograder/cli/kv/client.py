@@ -11,11 +11,11 @@ from typing import Any, TypeVar
 
 import click
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
+from autograder.base.error_codes import MAYBE
 from autograder.cli.kv.options import CLERK_FILE, DEFAULT_ADDRESS, format_address, load_errors
 from autograder.cli.options import FOLDER, Number, option_with_default, solution_dir
 from autograder.cli.runtime import InputError, RunError, parse_address
-from autograder.error_codes import MAYBE
 from autograder.grading.solution_choice import choose_solution_dir
 from autograder.services.kv.client import GrpcCaller, open_channel
 from autograder.services.kv.server import IsolatedHost

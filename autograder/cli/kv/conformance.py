@@ -14,16 +14,16 @@ import click
 from rich.console import Console
 from rich.text import Text
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.cli.kv.options import load_errors, root_option, server_files
 from autograder.cli.options import option_with_default, solution_dir
 from autograder.cli.runtime import InputError
 from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.services.kv.solution import Solution, find_backend
-from autograder.suites.storage.conformance import CHECKS, Check, guarantee_of
-from autograder.suites.storage.crash_checks import CRASH_CHECKS, CrashCheck
-from autograder.suites.storage.in_process import Backend, OnDirectory, OnSimulatedDisk
-from autograder.suites.storage.sigkill import ServerConfig, kill_repeatedly
+from autograder.suites.storage.checks.conformance import CHECKS, Check, guarantee_of
+from autograder.suites.storage.checks.crash_checks import CRASH_CHECKS, CrashCheck
+from autograder.suites.storage.harness.in_process import Backend, OnDirectory, OnSimulatedDisk
+from autograder.suites.storage.scenarios.sigkill import ServerConfig, kill_repeatedly
 from labs.node import RPCError
 from labs.node.hosts.standalone_base import explain
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from contextlib import AbstractContextManager
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.cli.options import solution_dir_option
 from autograder.cli.runtime import input_errors
 from autograder.services.kv.solution import LoadError

@@ -17,7 +17,7 @@ import click
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.cli.mapreduce.solution import Solution, load_solution
 from autograder.cli.mapreduce.stress import run_stress
 from autograder.cli.options import (

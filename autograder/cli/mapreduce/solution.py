@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.cli.runtime import InputError, RunError
 from labs.node.hosts import load
 from labs.node.hosts.standalone_base import explain

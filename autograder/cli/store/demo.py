@@ -15,6 +15,7 @@ from rich.console import Console, Group
 from rich.live import Live
 from rich.table import Table
 
+from autograder.base.verdict import Verdict
 from autograder.cli.kv.options import load_errors
 from autograder.cli.options import Number, Output, option_with_default
 from autograder.cli.runtime import RunError, interruptible
@@ -33,7 +34,6 @@ from autograder.services.store.load import Load, Performance
 from autograder.services.store.shards import ShardedSolution
 from autograder.services.store.solution import Solution
 from autograder.services.store.ticket_shop import SEATS
-from autograder.verdict import Verdict
 from labs.node import Node
 from labs.node.hosts.standalone_base import explain
 

@@ -9,10 +9,10 @@ from typing import Any, TypeVar
 
 import click
 
+from autograder.base.error_codes import WRONG_GROUP
 from autograder.cli.kv.options import load_errors
 from autograder.cli.runtime import InputError, RunError
 from autograder.cli.store.options import Peers, peers_option, root_option, store_dir
-from autograder.error_codes import WRONG_GROUP
 from autograder.services.store.client import fetch_statuses, find_leader, run_client
 from autograder.services.store.limits import FULL, with_reserve
 from autograder.services.store.quota import UsageOk, fetch_usage

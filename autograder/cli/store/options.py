@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.cli.options import (
     directory_option,
     option_with_default,

@@ -26,12 +26,12 @@ from typing import Any, ClassVar, TypeVar
 
 import msgspec
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.shell import WINDOWS
 from autograder.cluster.errors import NodeFault, Unsupported
 from autograder.cluster.hosts import posix_files
 from autograder.cluster.hosts.base import ExitStatus, NodeHandle, RanAhead, ReportHandler
 from autograder.cluster.hosts.loop_guard import LoopGuard
-from autograder.shell import WINDOWS
 from labs.node.disk import DiskAnswer, DiskOperation, Perform
 from labs.node.hosts import code_cache, load, node_logging
 from labs.node.hosts.control import (

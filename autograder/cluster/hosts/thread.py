@@ -18,7 +18,7 @@ from contextvars import Context
 from functools import partial
 from typing import Any, cast
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.cluster.engine import WallEngine
 from autograder.cluster.errors import ClusterError
 from autograder.cluster.hosts.base import ExitStatus, NodeHandle, ReportHandler

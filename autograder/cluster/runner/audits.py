@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.failure import Failure, Rule
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.decorators import citations_of, declares
-from autograder.failure import Failure, Rule
 
 
 @contextmanager
@@ -45,7 +45,7 @@ class Subject(NamedTuple):
 def subject_of(test: Callable[..., Any]) -> Subject:
     """Return the subject of a suite's test. That of any other test excludes nothing."""
     match str(test.__module__).split("."):
-        case ["autograder", "suites", lab, _] if lab in LABS and citations_of(test):
+        case ["autograder", "suites", lab, _, *_] if lab in LABS and citations_of(test):
             rules = LABS[lab].rules
             declared = tuple(rule for rule in rules if declares(test, rule))
             return Subject(declared, tuple(rule for rule in rules if rule not in declared))

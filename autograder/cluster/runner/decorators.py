@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, NamedTuple, TypeVar
 
-from autograder.failure import RULES as RULES
-from autograder.failure import Rule
+from autograder.base.failure import RULES as RULES
+from autograder.base.failure import Rule
 
 TestT = TypeVar("TestT", bound=Callable[..., Any])
 # An optional test that repeats another test has that test's name and seeds, with one of these suffixes.

@@ -11,7 +11,9 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from autograder.catalog import given_file
+from autograder.base.catalog import given_file
+from autograder.base.failure import Failure, Kind
+from autograder.base.sanitize import line
 from autograder.checkers import Operation
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.errors import NodeFault
@@ -20,8 +22,6 @@ from autograder.cluster.runner.excerpt import MAX_WARNING
 from autograder.cluster.runner.recent_faults import recent_faults
 from autograder.cluster.runner.tracebacks import sanitized_chain
 from autograder.cluster.runner.violation import Violation, record_of, timed_out
-from autograder.failure import Failure, Kind
-from autograder.sanitize import line
 from labs.node.errors import NodeError
 from labs.node.hosts.control import Raised
 from labs.node.hosts.load import split_program

@@ -8,9 +8,9 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.shell import display_path
 from autograder.cluster.runner.decorators import is_optional, original_name
-from autograder.shell import display_path
 
 Test = Callable[..., Coroutine[Any, Any, None]]
 

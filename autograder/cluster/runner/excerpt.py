@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.sanitize import line
 from autograder.cluster.member import Member
-from autograder.sanitize import line
 from labs.node.hosts.control import Note
 from labs.node.hosts.output import TAG
 

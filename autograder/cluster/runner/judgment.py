@@ -10,6 +10,10 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from autograder.base.error_codes import current_table
+from autograder.base.failure import Failure, Kind, Parts, Traceback, case_prefix
+from autograder.base.sanitize import MAX_EVIDENCE
+from autograder.base.verdict import AuditFinding, Verdict
 from autograder.checkers.finding import Dependency
 from autograder.checkers.history import Operation
 from autograder.cluster.cluster import Cluster
@@ -38,10 +42,6 @@ from autograder.cluster.runner.violation import (
     timed_out,
 )
 from autograder.cluster.sessions import RAISED_BY
-from autograder.error_codes import current_table
-from autograder.failure import Failure, Kind, Parts, Traceback, case_prefix
-from autograder.sanitize import MAX_EVIDENCE
-from autograder.verdict import AuditFinding, Verdict
 from labs.node.errors import NodeError, RPCError
 from labs.node.hosts.control import Raised
 

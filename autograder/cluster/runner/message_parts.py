@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 
+from autograder.base.failure import Failure, Parts
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.cluster.runner.excerpt import OUTPUT_HEADING
 from autograder.cluster.runner.task_report import FAILED_HEADING, WAITING_HEADING
-from autograder.failure import Failure, Parts
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 
 # The first exception of a chain has no heading if none of its frames is in the program.
 _TRACEBACK = re.compile(r"\n(?=Traceback |.*\n\n(?:The|During handling of the) above exception)")

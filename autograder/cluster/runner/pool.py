@@ -16,10 +16,10 @@ from contextlib import redirect_stdout, suppress
 from multiprocessing.connection import Connection, Pipe, wait
 from typing import NamedTuple, NoReturn
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.hosts.machine import describe_signal
 from autograder.cluster.runner.interrupts import interrupts_deferred
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test, disturbed
-from autograder.verdict import Verdict
 from labs.node.hosts.confinement import OUTSIDE_SIGNALS
 from labs.node.hosts.zygote import die_with_parent
 

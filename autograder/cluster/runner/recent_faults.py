@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from autograder.base.sanitize import line
 from autograder.checkers import Operation
 from autograder.cluster import rules
 from autograder.cluster.trace import Event, Trace
-from autograder.sanitize import line
 
 MAX_FAULTS = 3
 _MAX_CHARS = 200

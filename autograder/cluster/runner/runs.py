@@ -13,7 +13,9 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import apps, own_files
+from autograder.base.catalog import apps, own_files
+from autograder.base.failure import Failure, Kind
+from autograder.base.verdict import AuditFinding, Verdict
 from autograder.checkers.finding import Dependency
 from autograder.checkers.history import History, Operation
 from autograder.cluster import seeds
@@ -42,8 +44,6 @@ from autograder.cluster.state_log import StateLog
 from autograder.cluster.states import States
 from autograder.cluster.trace import Trace
 from autograder.cluster.transcript import Transcript
-from autograder.failure import Failure, Kind
-from autograder.verdict import AuditFinding, Verdict
 from labs.node.hosts.preload import ProvidedFiles
 
 Test = Callable[[Cluster], Coroutine[Any, Any, None]]

@@ -14,7 +14,7 @@ import secrets
 from collections.abc import Mapping
 from pathlib import Path
 
-from autograder.text_files import NotText, decode_text
+from autograder.base.text_files import NotText, decode_text
 from labs.node.disk import flush
 
 VARIABLE, FILE_VARIABLE = "AUTOGRADER_SECRET", "AUTOGRADER_SECRET_FILE"

@@ -8,14 +8,14 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable, Iterator
 
-from autograder.checkers.labels import counted
+from autograder.base.failure import Kind, Traceback
+from autograder.base.sanitize import block, line
+from autograder.base.wording import counted
 from autograder.cluster.errors import NodeFault
 from autograder.cluster.hosts.base import Inspectable, RanAhead
 from autograder.cluster.member import Member
 from autograder.cluster.runner.tracebacks import sanitized_chain
 from autograder.cluster.runner.violation import Violation, record_of, timed_out
-from autograder.failure import Kind, Traceback
-from autograder.sanitize import block, line
 from labs.node.hosts.control import FailedTask, Raised, Tasks, WaitingTasks
 from labs.node.hosts.waiting_tasks import MAX_FRAMES
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from autograder.failure import Frame, Raised
-from autograder.sanitize import line
+from autograder.base.failure import Frame, Raised
+from autograder.base.sanitize import line
 from labs.node.hosts import control
 from labs.node.hosts.tracebacks import MAX_CHAIN, MAX_FRAMES, MAX_TEXT
 

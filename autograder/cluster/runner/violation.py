@@ -10,11 +10,11 @@ from typing import Self, TypedDict, Unpack
 
 from msgspec.structs import astuple
 
+from autograder.base.failure import Failure, Kind, Rule
+from autograder.base.verdict import Verdict
 from autograder.checkers import Model, Operation, check
 from autograder.checkers.finding import Dependency
 from autograder.cluster.errors import HarnessFault, Unfinished
-from autograder.failure import Failure, Kind, Rule
-from autograder.verdict import Verdict
 from labs.node.errors import CallTimeout, NodeError
 
 _RECORD = "failure_record"  # the attribute of an exception that holds its `Failure`

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from functools import partial
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.errors import ClusterError
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.runs import Outcome, Runner, Test
 from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.cluster.shrinking.search import Candidate, Search, cost_of, rounds
-from autograder.verdict import Verdict
 
 CPU_BUDGET = 3.0  # estimated CPU seconds per test
 MAX_PLAN_LENGTH = 300  # characters; a student may have to type the plan

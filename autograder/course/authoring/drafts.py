@@ -13,17 +13,8 @@ from typing import NamedTuple
 
 import msgspec
 
-from autograder.catalog import Lab, LabError
-from autograder.course.authoring.notebook import build_notebook
-from autograder.course.authoring.source import HANDOUT, Source, check_name, read_source
-from autograder.course.authoring.targets import Target
-from autograder.course.distribution.update import LAB_MANIFEST
-from autograder.course.files import make_private, private_directory
-from autograder.course.settings.lab_origin import LabOrigin, describe_source, find_source
-from autograder.course.settings.suites import check_own_lab
-from autograder.grading.fingerprints import fingerprint
-from autograder.grading.instructor_tests import check_imports
-from autograder.own_labs import (
+from autograder.base.catalog import Lab, LabError
+from autograder.base.own_labs import (
     ADDED_DIR,
     HIDDEN_DIR,
     LAB_FILE,
@@ -33,8 +24,17 @@ from autograder.own_labs import (
     read_record,
     register,
 )
-from autograder.shell import display_path
-from autograder.text_files import replace_file
+from autograder.base.shell import display_path
+from autograder.base.text_files import replace_file
+from autograder.course.authoring.notebook import build_notebook
+from autograder.course.authoring.source import HANDOUT, Source, check_name, read_source
+from autograder.course.authoring.targets import Target
+from autograder.course.distribution.update import LAB_MANIFEST
+from autograder.course.files import make_private, private_directory
+from autograder.course.settings.lab_origin import LabOrigin, describe_source, find_source
+from autograder.course.settings.suites import check_own_lab
+from autograder.grading.fingerprints import fingerprint
+from autograder.grading.instructor_tests import check_imports
 
 
 class Draft(NamedTuple):

@@ -6,7 +6,7 @@ import inspect
 import re
 from collections.abc import Iterator
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.authoring.source import HANDOUT
 from autograder.course.stubs.myst import PageCell
 from autograder.course.stubs.notebook import build_plain_notebook

@@ -11,14 +11,14 @@ from importlib.machinery import PathFinder
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.catalog import BUILT_IN, LabError
+from autograder.base.catalog import BUILT_IN, LabError
+from autograder.base.own_labs import HIDDEN_DIR, LAB_FILE
+from autograder.base.text_files import NotText, decode_text
 from autograder.course.distribution.added_files import unnamed_files
 from autograder.course.distribution.new_directory import is_unused, write_new_directory
 from autograder.course.files import make_private
 from autograder.course.stubs import stub_source
 from autograder.grading.handout_rules import HINTS_FILE
-from autograder.own_labs import HIDDEN_DIR, LAB_FILE
-from autograder.text_files import NotText, decode_text
 
 HANDOUT = "README.md"
 _EXAMPLE = Path(__file__).with_name("example") / "election"

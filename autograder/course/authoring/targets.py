@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.shell import display_path
 from autograder.course.distribution.publishing import require_clean_release
 from autograder.course.distribution.update import Update, plan_lab_update
 from autograder.course.settings.course_toml import CourseSettings, find_settings
-from autograder.shell import display_path
 
 
 class Target:

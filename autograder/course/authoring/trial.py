@@ -6,17 +6,17 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from autograder.catalog import Lab, LabError
+from autograder.base.catalog import Lab, LabError
+from autograder.base.own_labs import released_files
+from autograder.base.shell import quote_path
+from autograder.base.verdict import LabVerdict, Verdict
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.course.authoring.drafts import Draft
 from autograder.course.runner.grade_one import grade_files
 from autograder.course.settings.course_toml import CourseSettings, apply_weights
 from autograder.course.submission_files import Submission
-from autograder.own_labs import released_files
 from autograder.report.failure_text import observed_text
 from autograder.report.wrapping import format_fields
-from autograder.shell import quote_path
-from autograder.verdict import LabVerdict, Verdict
 
 
 def check_draft(draft: Draft, settings: CourseSettings) -> Iterator[str]:

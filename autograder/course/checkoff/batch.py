@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
 from autograder.cluster import seeds
 from autograder.cluster.runner.secret import course_secret
 from autograder.cluster.sandbox import scratch_directory

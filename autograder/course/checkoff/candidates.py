@@ -6,7 +6,7 @@ import ast
 import re
 from dataclasses import replace
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.course.checkoff.mutations import Kind, Mutation, Source
 
 MAX_LINES, MAX_CHARACTERS = 5, 200  # of the changed code, so that four questions fit on a page

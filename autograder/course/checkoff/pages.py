@@ -9,9 +9,9 @@ from importlib.resources import files
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.sanitize import MAX_SENTENCE, escaped, line
 from autograder.course.checkoff.sheet import QUESTIONS, Excerpt, Question, Sheet
-from autograder.sanitize import MAX_SENTENCE, escaped, line
 
 _CSS = files(__package__).joinpath("pages.css").read_text(encoding="utf-8")
 _POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"

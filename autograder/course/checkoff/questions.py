@@ -7,18 +7,18 @@ from collections.abc import Iterator
 
 import msgspec
 
+from autograder.base.failure import Failure
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.cluster.runner.runs import Outcome
 from autograder.course.checkoff.mutations import Kind, Mutation, Source
 from autograder.course.checkoff.sheet import Evidence, Excerpt, Question
 from autograder.course.checkoff.topics import Target
-from autograder.failure import Failure
 from autograder.grading.tests import ListedTest
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
 from autograder.report.render.diagram_data import Drawing
 from autograder.report.render.html import standalone_css
 from autograder.report.render.svg import render_svg
-from autograder.sanitize import MAX_SENTENCE, line
 
 EXCERPT_LINES = 10
 _ROUTINE = {"disk", "file", "start"}  # the names of events that explain nothing when hidden

@@ -10,7 +10,7 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterator, Sequence
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.cluster import seeds
 from autograder.cluster.runner.runs import Outcome
 from autograder.course.checkoff.mutations import Kind, Mutation

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.checkoff.pages import document, render_key, render_sheet
 from autograder.course.checkoff.sheet import Sheet
 from autograder.course.files import atomic_write, private_directory, read_cached, write_json

@@ -24,10 +24,10 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.failure import Failure
 from autograder.cluster.runner.violation import Requirement, mistake_then_symptom
 from autograder.course.errors import CourseError
-from autograder.failure import Failure
 
 _BEFORE_SYMPTOM = mistake_then_symptom("", "")
 

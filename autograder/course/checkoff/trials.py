@@ -8,7 +8,8 @@ from io import BytesIO
 from pathlib import Path
 from tokenize import detect_encoding
 
-from autograder.catalog import GIVEN, Lab
+from autograder.base.catalog import GIVEN, Lab
+from autograder.base.verdict import Verdict
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.hosts.watchdog import CPU_LIMIT
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, seeds_for
@@ -16,7 +17,6 @@ from autograder.course.checkoff.candidates import candidates
 from autograder.course.checkoff.mutations import Mutation, Source
 from autograder.course.checkoff.probes import triggered, with_counter, with_probes
 from autograder.grading.tests import list_tests
-from autograder.verdict import Verdict
 
 # The cost of a run is estimated from counts, because with a clock, the load of the machine would
 # decide which questions a student gets. The unit is roughly a CPU second.

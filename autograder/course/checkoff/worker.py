@@ -13,7 +13,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
 from autograder.cluster.errors import HarnessFault
 from autograder.course.checkoff.mutations import Source
 from autograder.course.checkoff.search import Search, Unsuitable

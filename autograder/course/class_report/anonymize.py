@@ -16,7 +16,8 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from autograder.catalog import LABS, REPOSITORY, SUITES, Lab, given_file
+from autograder.base import wording
+from autograder.base.catalog import LABS, REPOSITORY, SUITES, Lab, given_file
 from autograder.course.submissions.students import lab_dependencies
 from autograder.report.render.diagram_data import Drawing
 
@@ -49,6 +50,7 @@ def vocabulary(lab: Lab, students: Iterable[str]) -> frozenset[str]:
     packages = [REPOSITORY / "autograder" / name for name in printing]
     packages += [SUITES / "support", *(LABS[name].suite_dir for name in labs)]
     sources = [path for each in packages for path in each.rglob("*.py")]
+    sources.append(Path(wording.__file__))
     words = {name for name in vars(builtins) if name.endswith("Error")} | {"True", "False", "None"}
     for path in (*provided, *sources):
         for text in _printable_text(path, with_names=path in provided):

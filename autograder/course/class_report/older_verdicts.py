@@ -11,9 +11,9 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 
+from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.decorators import RULES, Citation
 from autograder.cluster.runner.task_report import FAILED_HEADING
-from autograder.verdict import TestVerdict
 
 # The rules that require progress. An operation that does not complete can break only these.
 LIVENESS: dict[str, dict[str, tuple[int, ...]]] = {

@@ -6,13 +6,13 @@ import re
 from collections import Counter
 from statistics import mean, median
 
-from autograder.catalog import Lab
-from autograder.checkers.labels import counted
+from autograder.base.catalog import Lab
+from autograder.base.sanitize import escaped
+from autograder.base.wording import counted
 from autograder.cluster.runner.decorators import RULES, Citation
 from autograder.course.class_report.statistics import MAX_EXAMPLES, BrokenRule, Statistics
 from autograder.report.render.html import document, render_failure
 from autograder.report.render.svg import render_svg
-from autograder.sanitize import escaped
 
 _MAX_TESTS = 10  # rows that fit on a screen
 _STYLE = """

@@ -8,7 +8,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.decorators import Citation, citations_of, original_name
 from autograder.course.class_report.anonymize import Anonymizer, read_drawing, vocabulary
 from autograder.course.class_report.attribution import attribute
@@ -18,8 +20,6 @@ from autograder.course.grades.tables import Tables
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.grading.tests import hidden_test_names, list_tests
 from autograder.report.render.diagram_data import Drawing
-from autograder.sanitize import MAX_SENTENCE, line
-from autograder.verdict import Verdict
 
 MAX_EXAMPLES = 5  # rules that get a diagram
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import tomllib
 from typing import Any, Literal
 
-from autograder.project import metadata_path
-from autograder.version import SERIES, current_version
+from autograder.base.project import metadata_path
+from autograder.base.version import SERIES, current_version
 
 UNSET_NOTE = "Replace `URL` with the address of the course's repository."
 

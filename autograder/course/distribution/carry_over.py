@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.lab_files import GENERATED_ID
 from autograder.grading.notebook.cells import file_id, resolve_file
 from autograder.grading.notebook.file_sync import (

@@ -11,7 +11,11 @@ import tomllib
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from autograder.catalog import BUILT_IN, GIVEN, REPOSITORY, Lab
+from autograder.base.catalog import BUILT_IN, GIVEN, REPOSITORY, Lab
+from autograder.base.main_path import WARM_UP_LAB, in_path_order, lab_label
+from autograder.base.project import ENTRY_MODULE, METADATA_DIR, METADATA_FILES, metadata_path
+from autograder.base.steps import Mode, steps_of
+from autograder.base.version import STAMP_FILE, version_stamp
 from autograder.course.distribution.address import install_source, public_url, with_address
 from autograder.course.distribution.dev_container import CONTAINER_FILE, container_settings
 from autograder.course.distribution.manifest import MANIFEST_FILE, Manifest, read_manifest
@@ -27,10 +31,6 @@ from autograder.course.stubs import StubsError, check
 from autograder.course.stubs.generate import missing_for_notebooks
 from autograder.course.submissions.students import lab_dependencies
 from autograder.grading.handout_rules import HINTS_FILE
-from autograder.main_path import WARM_UP_LAB, in_path_order, lab_label
-from autograder.project import ENTRY_MODULE, METADATA_DIR, METADATA_FILES, metadata_path
-from autograder.steps import Mode, steps_of
-from autograder.version import STAMP_FILE, version_stamp
 
 _EXPORTED_DIRS = ("autograder", "labs")
 _BOOK = REPOSITORY / "book"

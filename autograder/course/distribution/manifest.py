@@ -13,12 +13,12 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.steps import Mode
+from autograder.base.version import current_version
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.stubs.guidance import Guidance, installed_guidance, with_mode
-from autograder.steps import Mode
-from autograder.version import current_version
 
 MANIFEST_FILE = Path("labs", "manifest.json")
 _RELEASED_FILES = Path(__file__).with_name("released_files.json")

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
-from autograder.catalog import BUILT_IN, Lab
+from autograder.base.catalog import BUILT_IN, Lab
+from autograder.base.shell import display_path
 from autograder.course.distribution.added_files import files_in, read_start, unnamed_files
 from autograder.course.distribution.manifest import digest
 from autograder.course.distribution.update import Action, Update, is_unfinished
@@ -17,7 +18,6 @@ from autograder.course.errors import CourseError
 from autograder.course.lab_files import defines_solution, has_work
 from autograder.course.stubs.guidance import with_mode
 from autograder.grading.notebook import cells
-from autograder.shell import display_path
 
 _TOP = Path()
 

@@ -2,10 +2,10 @@
 
 from pathlib import Path
 
-from autograder.catalog import own_files
+from autograder.base.catalog import own_files
+from autograder.base.project import ENTRY_MODULE
 from autograder.grading.fingerprints import provided_files
 from autograder.grading.instructor_tests import STUDENT_DIR
-from autograder.project import ENTRY_MODULE
 
 RUFF_FILE = Path("ruff.toml")
 _TEMPLATE = """\

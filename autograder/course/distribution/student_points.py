@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import DEFAULT_CAP, LABS, Lab
+from autograder.base.catalog import DEFAULT_CAP, LABS, Lab
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.grading.course_points import POINTS_FILE, AssignmentPoints, CoursePoints
 from autograder.grading.instructor_tests import STUDENT_DIR, read_sources

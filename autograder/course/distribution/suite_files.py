@@ -10,7 +10,7 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 
-from autograder.catalog import LABS, REPOSITORY, Lab, diagram_modules
+from autograder.base.catalog import LABS, REPOSITORY, Lab, diagram_modules
 
 _SUITES = Path("autograder", "suites")
 _IMPORT = re.compile(r"from autograder\.suites\.([\w.]+) import (\([^)]*\)|.*)")
@@ -40,14 +40,12 @@ def _needs(path: Path) -> Iterator[Path]:
     text = (REPOSITORY / path).read_text(encoding="utf-8")
     for module, names in _IMPORT.findall(text):
         place = _SUITES.joinpath(*module.split("."))
-        yield place.with_suffix(".py")
-        yield place.with_name("__init__.py")
+        yield from (place.with_suffix(".py"), place / "__init__.py")
         yield from (place / f"{name}.py" for name in re.findall(r"\w+", names))
     yield from (_SUITES / app for app in (_APP.findall(text) if "/apps/" in text else ()))
     if path == _SUITES / "diagrams.py":
         for module in diagram_modules().values():
-            place = Path(*module.split("."))
-            yield from (place.with_suffix(".py"), place.with_name("__init__.py"))
+            yield Path(*module.split(".")).with_suffix(".py")
     if suite := _suite_of(path):
-        yield _SUITES / suite / "__init__.py"
+        yield from (package / "__init__.py" for package in path.parents)
         yield from (_SUITES / suite / "apps" / name for name in _FILE_NAME.findall(text))

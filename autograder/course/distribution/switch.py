@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from pathlib import Path
 
+from autograder.base.steps import STEPS_FILE, Mode
 from autograder.course.stubs.guidance import with_mode
 from autograder.grading.handout_rules import HINTS_FILE
-from autograder.steps import STEPS_FILE, Mode
 
 
 def files_beside(notebook: Path) -> list[Path]:

@@ -12,7 +12,10 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from autograder.catalog import BUILT_IN, LABS, REPOSITORY, Lab, own_files
+from autograder.base.catalog import BUILT_IN, LABS, REPOSITORY, Lab, own_files
+from autograder.base.own_labs import released_files
+from autograder.base.steps import Mode
+from autograder.base.text_files import replace_file
 from autograder.course.distribution.carry_over import carry_over
 from autograder.course.distribution.export import (
     handout_contents,
@@ -34,9 +37,6 @@ from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.stubs.guidance import with_mode
 from autograder.grading.fingerprints import is_handout_version
-from autograder.own_labs import released_files
-from autograder.steps import Mode
-from autograder.text_files import replace_file
 
 LAB_MANIFEST = Path(".manifest.json")  # in a lab's directory in an nbgrader course
 _ONE_NOTEBOOK = (

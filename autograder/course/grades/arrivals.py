@@ -11,7 +11,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import EMPTY_SUBMISSION_HASH, portable_path
 from autograder.course.grades.doubts import Doubts

@@ -17,6 +17,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
+from autograder.base.sanitize import line
+from autograder.base.verdict import Verdict
 from autograder.course.errors import CourseError
 from autograder.course.files import new_backup, write_bytes
 from autograder.course.grades.ledger import Ledger
@@ -27,8 +29,6 @@ from autograder.course.grades.verdicts import JSON_FILE, Points, read_rows
 from autograder.course.spreadsheets.cells import is_same_number, number_in
 from autograder.course.spreadsheets.csv_table import TableError, read_tables
 from autograder.course.spreadsheets.records import Record, column_name
-from autograder.sanitize import line
-from autograder.verdict import Verdict
 
 _STUDENT, _POINTS, _FINAL, _FILES = "student", "points", "final_points", "hand_in"
 _MAX_LISTED = 20

@@ -10,7 +10,7 @@ from datetime import datetime
 from functools import cached_property, reduce
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.grades.last_seen import LastSeen, Seen
 from autograder.course.grades.policy import Policy

@@ -14,7 +14,8 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.course.errors import CourseError
 from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.grades.arrivals import Arrivals
@@ -44,7 +45,6 @@ from autograder.course.submissions.batches import batches_of, listed_batches, lo
 from autograder.course.submissions.import_log import read_log
 from autograder.course.submissions.students import file_name
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX
-from autograder.sanitize import MAX_SENTENCE, line
 
 GRADE_CLASS, NBGRADER = "grade-class", "nbgrader"
 _MAX_DIFFERENCES = 20

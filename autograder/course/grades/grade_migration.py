@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import msgspec
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.verdict import Grade, TestVerdict
 from autograder.cluster.runner.decorators import is_optional
 from autograder.course.settings.renamed_tests import current_name
 from autograder.grading.tests import all_tests, lab_verdict, list_tests, undecided, with_weight
-from autograder.verdict import Grade, TestVerdict
 
 _NEWER_TEST_REASON = "this test was added after grading; grade the submission again"
 

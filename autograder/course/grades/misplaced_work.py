@@ -7,7 +7,7 @@ from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.policy import Hold

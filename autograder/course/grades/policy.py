@@ -20,7 +20,7 @@ from typing import Literal, NamedTuple
 
 import msgspec
 
-from autograder.checkers.labels import counted
+from autograder.base.wording import counted
 from autograder.course.grades.safety_cap import SAFE, Safety
 from autograder.course.lms import report
 from autograder.course.settings.checkoff_scores import read_checkoff_scores

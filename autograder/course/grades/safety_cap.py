@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from autograder.catalog import NO_CAP
+from autograder.base.catalog import NO_CAP
 from autograder.grading.course_points import cap_points
 
 

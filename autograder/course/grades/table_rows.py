@@ -6,13 +6,13 @@ from collections.abc import Sequence
 
 import msgspec
 
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.verdict import Grade, Verdict
 from autograder.course.grades.policy import Statement
 from autograder.course.runner.grade_one import GradingStatus
 from autograder.course.runner.result_store import Record
 from autograder.course.settings.grading_config import UNCONFINED
 from autograder.course.spreadsheets.cells import MAX_CELL_LENGTH
-from autograder.sanitize import MAX_SENTENCE, line
-from autograder.verdict import Grade, Verdict
 
 
 class TestScore(msgspec.Struct, frozen=True):

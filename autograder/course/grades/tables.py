@@ -13,7 +13,8 @@ from urllib.parse import unquote_to_bytes
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.verdict import Grade
 from autograder.course.files import EMPTY_SUBMISSION_HASH, atomic_write
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.edited_tables import keep_additions, require_no_edits
@@ -42,7 +43,6 @@ from autograder.grading.course_points import with_cap
 from autograder.grading.provenance import suite_version
 from autograder.report.diagram_files import figures_in
 from autograder.report.page import Pictures, grade_page
-from autograder.verdict import Grade
 
 CSV_FILE, WORKBOOK = "class.csv", "class.xlsx"
 _MAX_LISTED = 20  # the number of undecided students to list by name

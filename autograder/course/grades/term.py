@@ -13,8 +13,8 @@ from datetime import datetime
 from functools import cached_property
 from pathlib import Path
 
-from autograder.catalog import Lab
-from autograder.checkers.labels import counted
+from autograder.base.catalog import Lab
+from autograder.base.wording import counted
 from autograder.course.files import EMPTY_SUBMISSION_HASH, hash_files, portable_path
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, last_reported

@@ -8,9 +8,9 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
+from autograder.base.verdict import Grade, Verdict
 from autograder.course.grades.page_stamps import Cell
 from autograder.course.runner.grade_one import GradingResult
-from autograder.verdict import Grade, Verdict
 
 _CELL_SCORE = re.compile(r'<a href="#([^"]*)">[^<]*</a> \(Score: (\S+ / [^)]+)\)')
 

@@ -8,7 +8,9 @@ from urllib.parse import unquote
 
 import msgspec
 
-from autograder.catalog import NO_CAP, Lab
+from autograder.base.catalog import NO_CAP, Lab
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.verdict import TestVerdict
 from autograder.course.errors import CourseError
 from autograder.course.files import EMPTY_SUBMISSION_HASH, read_optional
 from autograder.course.grades.grade_migration import as_graded, update_to_current_suite
@@ -18,8 +20,6 @@ from autograder.course.runner.grade_one import build_partial_grade
 from autograder.course.runner.result_store import ResultStore, RunSettings
 from autograder.course.settings.course_toml import CourseSettings, apply_weights
 from autograder.grading.provenance import suite_version
-from autograder.sanitize import MAX_SENTENCE, line
-from autograder.verdict import TestVerdict
 
 JSON_FILE = "class.json"
 _SUBJECTS = {

@@ -10,14 +10,14 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.own_labs import ADDED_DIR, HIDDEN_DIR, released_files
 from autograder.cluster.runner.secret import course_secret
 from autograder.course.distribution.export import exported_bytes, exported_files, require_unsolved
 from autograder.course.gradescope.policy import gather_facts
 from autograder.course.gradescope.results import PLAN, SECRET, Plan
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.grading.instructor_tests import read_sources
-from autograder.own_labs import ADDED_DIR, HIDDEN_DIR, released_files
 
 _TIMESTAMP = (1980, 1, 1, 0, 0, 0)  # the earliest valid date; fixed, so that zips are reproducible
 _EXECUTABLE, _REGULAR, _PRIVATE = 0o100755, 0o100644, 0o100600

@@ -14,8 +14,10 @@ from typing import Literal, get_args
 
 import msgspec
 
-from autograder.catalog import REPOSITORY
-from autograder.checkers.labels import counted
+from autograder.base.catalog import REPOSITORY
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
+from autograder.base.verdict import LabVerdict, TestVerdict, Verdict
+from autograder.base.wording import counted
 from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write
 from autograder.course.grades.policy import Hold, Policy, Statement
@@ -42,8 +44,6 @@ from autograder.report.summary import (
     list_problems,
     problem_lines,
 )
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
-from autograder.verdict import LabVerdict, TestVerdict, Verdict
 
 PLAN, SECRET = "plan.json", "secret"  # file names in the zip
 _POLICY_ENTRY = "deadline and adjustments"

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.lms.worksheet import time_column
 from autograder.course.spreadsheets.column_labels import (
     GRADE,

@@ -10,7 +10,7 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import PurePosixPath
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.lms.download import Entry
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.roster import Person

@@ -13,13 +13,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from autograder.base.sanitize import escaped
 from autograder.course.errors import CourseError
 from autograder.course.files import STAMP_START, atomic_write
 from autograder.course.lms.gradebook import directory_owners
 from autograder.course.lms.report import Upload
 from autograder.course.lms.roster import Person
 from autograder.course.lms.roster_matching import Roster
-from autograder.sanitize import escaped
 
 CANVAS, MOODLE = "Canvas", "Moodle"
 NOT_ENROLLED = "is not in the roster"

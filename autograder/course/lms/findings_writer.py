@@ -18,7 +18,8 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.course.lms.download import Download, DownloadError, Entry, opened
 from autograder.course.lms.download_times import DownloadTimes
 from autograder.course.lms.git_clones import last_commit_date
@@ -35,7 +36,6 @@ from autograder.course.submissions.findings import Doubt, Sighting, is_older
 from autograder.course.submissions.import_log import Unowned, read_log, write_log
 from autograder.course.submissions.receipts import Receipt, unchanged, work_digest
 from autograder.grading.file_names import is_archive
-from autograder.sanitize import MAX_SENTENCE, line
 
 IMPORT_AGAIN = "Import a new, complete download"
 _MAX_PATH = 160  # characters

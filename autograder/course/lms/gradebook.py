@@ -16,7 +16,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.files import new_backup, write_bytes
 from autograder.course.lms.columns import NUMBER, THOUSANDS, Column, find_column, parse_number
 from autograder.course.lms.roster import Person, header_of, people_in

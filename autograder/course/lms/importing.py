@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.files import private_directory
 from autograder.course.lms.download import Download, DownloadError
 from autograder.course.lms.findings_writer import FindingsWriter

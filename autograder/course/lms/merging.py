@@ -12,7 +12,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.lms.directory_submissions import DIRECTORIES
 from autograder.course.lms.download import Entry
 from autograder.course.lms.platform_naming import Submission

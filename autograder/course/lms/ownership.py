@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.lms.directory_submissions import CLONES, FILES
 from autograder.course.lms.download import Entry
 from autograder.course.lms.merging import contents_digest

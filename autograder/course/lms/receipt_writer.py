@@ -9,7 +9,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.lms.download_times import DownloadTimes, is_after
 from autograder.course.lms.merging import merge
 from autograder.course.lms.platform_naming import Submission

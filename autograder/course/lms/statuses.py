@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from autograder.checkers.labels import counted
+from autograder.base.wording import counted
 from autograder.course.lms.moodle_status import parse_status, unknown_state
 from autograder.course.lms.roster import Person
 from autograder.course.settings.platform_times import gradescope_date, moodle_date

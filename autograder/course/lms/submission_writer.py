@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from itertools import count
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.lms.download import in_directory
 from autograder.course.lms.merging import lacking, left_out, may_be_code, merge, solved_files
 from autograder.course.lms.platform_naming import Submission

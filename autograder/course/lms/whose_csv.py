@@ -13,7 +13,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from autograder.catalog import assignment_named
+from autograder.base.catalog import assignment_named
 from autograder.course.files import writing_csv
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.spreadsheets.cells import escape_cell

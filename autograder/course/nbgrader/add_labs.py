@@ -17,7 +17,9 @@ from nbgrader.coursedir import CourseDirectory
 from traitlets.config import Config
 from traitlets.config.loader import JSONFileConfigLoader, PyFileConfigLoader
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.own_labs import ADDED_DIR, read_lab
+from autograder.base.text_files import replace_file
 from autograder.course.authoring.targets import Target
 from autograder.course.distribution.update import Action, Change, Update, plan_lab_update
 from autograder.course.errors import CourseError
@@ -25,8 +27,6 @@ from autograder.course.nbgrader import guard
 from autograder.course.nbgrader.assignments import course_settings, is_graded, is_lab, lab_notebooks
 from autograder.course.nbgrader.paths import step_directory
 from autograder.course.settings.course_toml import CourseSettings
-from autograder.own_labs import ADDED_DIR, read_lab
-from autograder.text_files import replace_file
 
 _BLOCK = """\
 # This block grades the distributed systems labs in a sandbox, and changes no other assignment.

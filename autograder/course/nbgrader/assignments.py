@@ -16,7 +16,7 @@ from sqlalchemy import make_url, text
 from traitlets import Bool, List
 from traitlets.config import Configurable
 
-from autograder.catalog import assignment_named
+from autograder.base.catalog import assignment_named
 from autograder.course.errors import CourseError
 from autograder.course.nbgrader.guard import refusal
 from autograder.course.nbgrader.paths import step_directory

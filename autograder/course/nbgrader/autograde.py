@@ -22,7 +22,7 @@ from nbgrader.converters import Autograde
 from nbgrader.preprocessors import AssignLatePenalties, OverwriteKernelspec
 from nbgrader.utils import find_all_files
 
-from autograder.checkers.labels import counted
+from autograder.base.wording import counted
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.course.errors import CourseError
 from autograder.course.files import share

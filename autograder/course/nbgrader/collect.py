@@ -17,7 +17,8 @@ from nbgrader.coursedir import CourseDirectory
 from nbgrader.exchange.default import ExchangeCollect
 from nbgrader.utils import parse_utc
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.sanitize import MAX_EVIDENCE, line
 from autograder.course.errors import CourseError
 from autograder.course.grades.policy import Hold, Policy
 from autograder.course.nbgrader.assignments import (
@@ -48,7 +49,6 @@ from autograder.course.submissions.timestamps import (
     parse_timestamp,
     timestamp_text,
 )
-from autograder.sanitize import MAX_EVIDENCE, line
 
 SOURCE = "nbgrader's exchange"
 

@@ -57,7 +57,7 @@ def install() -> None:
 
 def require_supported_version() -> None:
     """Raise `CourseError` unless the patches were written for the installed version of nbgrader."""
-    from autograder.project import install_command
+    from autograder.base.project import install_command
 
     oldest, too_new = (".".join(map(str, each)) for each in (_OLDEST, _TOO_NEW))
     remedy = f"Run `{install_command(f'nbgrader>={oldest},<{too_new}')}`"

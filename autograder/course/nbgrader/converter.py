@@ -14,7 +14,8 @@ from typing import Any, ClassVar
 from nbgrader.converters import BaseConverter, NbGraderException
 from traitlets.utils.importstring import import_item
 
-from autograder.catalog import REPOSITORY, Lab, assignment_named
+from autograder.base.catalog import REPOSITORY, Lab, assignment_named
+from autograder.base.own_labs import ADDED_DIR, LAB_FILE
 from autograder.course.errors import CourseError
 from autograder.course.nbgrader.assignments import (
     Labs,
@@ -31,7 +32,6 @@ from autograder.course.settings.course_toml import CourseSettings, SettingsError
 from autograder.course.stubs import StubsError
 from autograder.course.stubs.guidance import Guidance, installed_guidance, read_edition, rewrite_in
 from autograder.grading.locations import is_clone
-from autograder.own_labs import ADDED_DIR, LAB_FILE
 
 # nbgrader logs these for every student or file, which would bury the warnings.
 _ROUTINE_MESSAGES = (

@@ -12,12 +12,12 @@ from pathlib import Path
 
 from nbgrader.coursedir import CourseDirectory
 
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.course.errors import CourseError
 from autograder.course.files import portable_path, private_directory, read_json, write_json
 from autograder.course.nbgrader.jobs import RESULTS_DIR
 from autograder.course.spreadsheets.cells import is_same_number, number_in
 from autograder.course.spreadsheets.csv_table import TableError, read_tables
-from autograder.sanitize import MAX_SENTENCE, line
 
 _Scores = dict[str, dict[str, str]]  # by assignment and student
 _RECORD = "exports.json"  # the scores of each table, by its path

@@ -13,7 +13,7 @@ from pathlib import Path
 from nbgrader.exchange.default import ExchangeReleaseAssignment, ExchangeReleaseFeedback
 from nbgrader.utils import notebook_hash
 
-from autograder.catalog import assignment_named
+from autograder.base.catalog import assignment_named
 from autograder.course.nbgrader.assignments import (
     course_settings,
 )

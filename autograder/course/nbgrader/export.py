@@ -14,7 +14,7 @@ from nbgrader.plugins import CsvExportPlugin, ExportPlugin
 from sqlalchemy import event
 from sqlalchemy.orm import ORMExecuteState, with_loader_criteria
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.errors import CourseError
 from autograder.course.files import make_private
 from autograder.course.grades.ledger import Ledger

@@ -8,6 +8,8 @@ from __future__ import annotations
 import base64
 from collections.abc import Iterable, Mapping
 
+from autograder.base.sanitize import MAX_SENTENCE, attributes, block, escaped, line
+from autograder.base.verdict import LabVerdict, TestVerdict, Verdict
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.runner.grade_one import GradingResult, GradingStatus
 from autograder.grading.tests import sum_up
@@ -22,8 +24,6 @@ from autograder.report.page import (
 from autograder.report.render.html import CSS, render_heading
 from autograder.report.rule_status import finding_lines
 from autograder.report.summary import confinement, describe_total, list_problems
-from autograder.sanitize import MAX_SENTENCE, attributes, block, escaped, line
-from autograder.verdict import LabVerdict, TestVerdict, Verdict
 
 # nbgrader's pages have a fixed header, a 10-pixel `rem`, no padding in tables and no marker on a summary.
 _STYLE = f"""<style>{CSS}

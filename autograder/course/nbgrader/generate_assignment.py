@@ -30,7 +30,8 @@ from traitlets import Bool
 from traitlets.config import LoggingConfigurable
 from traitlets.utils.importstring import import_item
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.text_files import replace_file
 from autograder.course.distribution.added_files import read_start
 from autograder.course.distribution.student_points import student_files
 from autograder.course.distribution.update import LAB_MANIFEST
@@ -49,7 +50,6 @@ from autograder.course.nbgrader.preprocessors import (
 from autograder.course.nbgrader.source_edits import ignored_edits
 from autograder.course.nbgrader.source_files import edited_stubs, files_for_students
 from autograder.course.nbgrader.staging import file_written_by, is_answer
-from autograder.text_files import replace_file
 
 _FROM_ADD_LAB = (LAB_MANIFEST.name, "*.new", "*.new[0-9]*")
 

@@ -19,6 +19,8 @@ from nbgrader.converters import GenerateFeedback
 from nbgrader.preprocessors import ClearHiddenTests, ClearMarkScheme, NbGraderPreprocessor
 from traitlets import List
 
+from autograder.base.sanitize import escaped, line
+from autograder.base.verdict import Verdict
 from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.page_stamps import nbgrader_stamp, read_cells
 from autograder.course.grades.verdicts import Origin
@@ -30,8 +32,6 @@ from autograder.course.nbgrader.preprocessors import FIRST_FAILURE, Processed, R
 from autograder.course.stubs.guidance import encode_notebook
 from autograder.report.page import NAME
 from autograder.report.render.html import render_heading
-from autograder.sanitize import escaped, line
-from autograder.verdict import Verdict
 
 # A failure in a graded cell's output. Student text in it is escaped, so it contains no such tag.
 _FAILURE = re.compile(r"<section id=[^>]*>(.*?)</section>", re.DOTALL)

@@ -15,7 +15,7 @@ from pathlib import Path
 import msgspec
 from nbformat import NotebookNode
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.files import read_cached, write_json
 from autograder.course.nbgrader.points import cell_points
 from autograder.course.nbgrader.staging import answer_ids, read_secret, read_timestamp

@@ -23,7 +23,7 @@ from nbgrader.apps.dbapp import DbAssignmentAddApp, DbUpgradeApp
 from nbgrader.exchange import ExchangeFactory
 from sqlalchemy.exc import SAWarning
 
-from autograder.catalog import assignment_named
+from autograder.base.catalog import assignment_named
 from autograder.course.errors import CourseError
 from autograder.course.nbgrader.assignments import (
     Labs,

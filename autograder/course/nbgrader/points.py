@@ -15,7 +15,8 @@ from nbgrader import utils
 from nbgrader.api import Grade as GradeEntry
 from nbgrader.api import Gradebook, GradeCell, SourceCell
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.verdict import Grade, TestVerdict
 from autograder.cluster.runner.discovery import module_of
 from autograder.course.runner.grade_one import build_partial_grade
 from autograder.course.settings.course_toml import CourseSettings, apply_weights
@@ -23,7 +24,6 @@ from autograder.grading import instructor_tests
 from autograder.grading.notebook.cells import check_id
 from autograder.grading.tests import is_undecided as is_undecided
 from autograder.grading.tests import tests_by_module, tests_in
-from autograder.verdict import Grade, TestVerdict
 
 INSTRUCTOR_CELL = check_id(instructor_tests.PART)  # the graded cell for the instructor's own tests
 

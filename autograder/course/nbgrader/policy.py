@@ -14,7 +14,7 @@ from nbgrader.coursedir import CourseDirectory
 from sqlalchemy import text
 from traitlets.config import LoggingConfigurable
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, read_ledger
 from autograder.course.grades.nbgrader_scores import MAXIMA, NOTEBOOKS, Scores, build_scores

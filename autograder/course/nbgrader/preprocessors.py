@@ -20,7 +20,8 @@ from nbgrader.preprocessors import (
 )
 from traitlets import Bool
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.verdict import LabVerdict, TestVerdict
 from autograder.course.nbgrader.assignments import Labs
 from autograder.course.nbgrader.feedback_html import (
     render_manual_cell,
@@ -41,7 +42,6 @@ from autograder.course.nbgrader.staging import file_written_by, read_secret
 from autograder.course.runner.grade_one import DISPLAY_DIR, GradingResult
 from autograder.course.settings.course_toml import CourseSettings, apply_weights
 from autograder.report.summary import group_failures
-from autograder.verdict import LabVerdict, TestVerdict
 
 JOB, _UNDECIDED = "suite", "undecided"  # in resources["nbgrader"]
 FIRST_FAILURE = "first_failure"  # in the summary cell's metadata: the name of a test

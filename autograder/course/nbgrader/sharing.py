@@ -17,12 +17,12 @@ from pathlib import Path
 
 from nbgrader.coursedir import CourseDirectory
 
+from autograder.base.own_labs import ADDED_DIR
+from autograder.base.text_files import replace_file
 from autograder.course.errors import CourseError
 from autograder.course.files import make_private, private_directory, share
 from autograder.course.nbgrader.jobs import RESULTS_DIR
 from autograder.course.settings.nbgrader_dates import DATABASE
-from autograder.own_labs import ADDED_DIR
-from autograder.text_files import replace_file
 
 _SQLITE = "sqlite:///"
 

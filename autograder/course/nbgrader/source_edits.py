@@ -14,7 +14,7 @@ import nbformat
 from nbformat import NotebookNode
 from nbgrader import utils
 
-from autograder.catalog import LABS, Lab, given_file
+from autograder.base.catalog import LABS, Lab, given_file
 from autograder.course.nbgrader.points import INSTRUCTOR_CELL, cell_points
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.grading.fingerprints import is_handout_version, provided_files

@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from autograder.catalog import GIVEN, REPOSITORY, Lab
+from autograder.base.catalog import GIVEN, REPOSITORY, Lab
+from autograder.base.own_labs import released_files
 from autograder.course.distribution.added_files import files_in, read_start, unnamed_files
 from autograder.course.lab_files import declared_files, defines_solution
 from autograder.course.nbgrader.validation import RELEASED_FILE
@@ -17,7 +18,6 @@ from autograder.grading.locations import is_clone
 from autograder.grading.notebook import cells
 from autograder.grading.notebook.file_sync import read_saved_notebook
 from autograder.grading.source_text import normalize
-from autograder.own_labs import released_files
 
 
 def files_for_students(source: Path, lab: Lab) -> set[str]:

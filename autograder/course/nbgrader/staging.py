@@ -18,7 +18,7 @@ import nbformat
 from nbformat import NotebookNode
 from nbgrader.utils import parse_utc
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.nbgrader.feedback_html import clean_text, preformatted
 from autograder.course.submission_files.directory import Directory, ReadError
 from autograder.course.submissions.timestamps import TIMESTAMP as TIMESTAMP

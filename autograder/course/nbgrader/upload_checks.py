@@ -10,7 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TypedDict
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.grades.policy import Hold
 from autograder.course.submission_files import collect
 from autograder.course.submissions.receipts import hash_work, read_receipt, work_digest

@@ -9,7 +9,7 @@ from typing import Protocol
 
 import msgspec
 
-from autograder.catalog import DEFAULT_CAP, Lab
+from autograder.base.catalog import DEFAULT_CAP, Lab
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.runner.cached_jobs import run_all, run_or_reuse
 from autograder.course.runner.grade_one import GradingResult, grade_files, internal_error_result

@@ -22,7 +22,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.own_labs import read_lab, released_files
+from autograder.base.project import install_command
 from autograder.cluster.runner.secret import PUBLIC, course_secret
 from autograder.cluster.sandbox import scratch_directory
 from autograder.course.errors import CourseError
@@ -31,8 +33,6 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.grading.instructor_tests import read_sources
 from autograder.grading.provenance import suite_version
-from autograder.own_labs import read_lab, released_files
-from autograder.project import install_command
 
 if TYPE_CHECKING:
     from distributed import Client, Future

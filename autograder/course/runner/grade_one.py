@@ -16,8 +16,10 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import Lab
-from autograder.checkers.labels import counted
+from autograder.base.catalog import Lab
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
+from autograder.base.verdict import Grade, Provenance, RunStatus, TestVerdict, Verdict
+from autograder.base.wording import counted
 from autograder.cluster.errors import MachineFault
 from autograder.cluster.hosts.machine import (
     REMOVED,
@@ -39,8 +41,6 @@ from autograder.grading.overlay import files_to_supply
 from autograder.grading.provenance import provenance
 from autograder.grading.tests import NotRun, lab_verdict
 from autograder.grading.validation import find_problems
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
-from autograder.verdict import Grade, Provenance, RunStatus, TestVerdict, Verdict
 from labs.node.hosts.confinement import OUTSIDE_SIGNALS
 
 # Reports show this path instead of the temporary solution directory, because it is the directory in

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.hosts.machine import starting_process
 from autograder.course.runner.infinite_loops import wait_for_verdict
 from autograder.course.settings.grading_config import GradingConfig

@@ -16,8 +16,8 @@ from typing import NamedTuple
 import msgspec
 import psutil
 
-from autograder.checkers.labels import counted
-from autograder.verdict import NOT_RUN, LabVerdict, RunStatus, TestVerdict, Verdict
+from autograder.base.verdict import NOT_RUN, LabVerdict, RunStatus, TestVerdict, Verdict
+from autograder.base.wording import counted
 
 _LEGACY_MESSAGE = "it spins"  # marks a loop in stored verdicts that lack `infinite_loop`
 _SAMPLE_SECONDS = 0.5  # the interval between two samples of a process

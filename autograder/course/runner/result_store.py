@@ -12,7 +12,8 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
-from autograder.catalog import NO_CAP, Lab
+from autograder.base.catalog import NO_CAP, Lab
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.course.errors import CourseError
 from autograder.course.files import (
     TEMP_PREFIX,
@@ -31,7 +32,6 @@ from autograder.course.submission_files import Submission
 from autograder.grading import instructor_tests
 from autograder.grading.provenance import suite_version
 from autograder.grading.tests import list_tests
-from autograder.sanitize import MAX_SENTENCE, line
 from autograder.suites.seeds import SEEDS
 
 FORMAT = 1  # the version of the record format; a record without `format` has this version

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from autograder.catalog import assignment_named
+from autograder.base.catalog import assignment_named
 from autograder.course.errors import CourseError
 from autograder.course.spreadsheets.csv_table import TableError
 from autograder.course.spreadsheets.records import read_records

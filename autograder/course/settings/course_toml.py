@@ -15,7 +15,11 @@ from typing import Annotated, Any, Literal, NamedTuple, get_args
 
 import msgspec
 
-from autograder.catalog import LABS, RENAMED_TESTS, Lab, assignment_named
+from autograder.base.catalog import LABS, RENAMED_TESTS, Lab, assignment_named
+from autograder.base.shell import display_path
+from autograder.base.steps import MODES, Mode
+from autograder.base.text_files import NotText, floats_to_ints, parse_toml
+from autograder.base.verdict import Grade, LabVerdict
 from autograder.cluster.runner.decorators import original_name
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.course.settings.deadlines import parse_zone
@@ -51,10 +55,6 @@ from autograder.course.settings.suites import (
 from autograder.course.settings.suites import check_name as _check_name
 from autograder.grading.tests import all_tests, list_tests, listing_command, score
 from autograder.grading.tests import with_weight as with_weight
-from autograder.shell import display_path
-from autograder.steps import MODES, Mode
-from autograder.text_files import NotText, floats_to_ints, parse_toml
-from autograder.verdict import Grade, LabVerdict
 
 _FILE_NAME = "course.toml"
 _NEAR_NAME = re.compile(

@@ -13,8 +13,8 @@ from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
 from typing import NamedTuple
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError, available_timezones
 
+from autograder.base.project import install_command
 from autograder.course.settings.platform_times import moodle_date
-from autograder.project import install_command
 
 HOUR, DAY = timedelta(hours=1), timedelta(days=1)
 _YEARS = range(2000, 2200)

@@ -8,11 +8,11 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
+from autograder.base.shell import display_path
 from autograder.cluster.runner.secret import VARIABLE, new_secret
 from autograder.course.errors import CourseError
 from autograder.course.files import is_shared, share
 from autograder.course.settings.grading_config import GradingConfig
-from autograder.shell import display_path
 
 DEFAULT_SECRET = "secret-of-course"
 

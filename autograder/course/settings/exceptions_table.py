@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from datetime import datetime, tzinfo
 from pathlib import Path
 
-from autograder.catalog import assignment_named
+from autograder.base.catalog import assignment_named
 from autograder.course.settings.deadlines import parse_duration, parse_extension, parse_time
 from autograder.course.settings.policy import (
     ENTER_DUE,

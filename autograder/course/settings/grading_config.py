@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.cluster.errors import ASSERTIONS_DISABLED, HarnessFault
 from autograder.cluster.hosts.machine import trouble_behind
 from autograder.cluster.runner.runs import Runner, Settings

@@ -11,12 +11,12 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.own_labs import HIDDEN_DIR, ORIGIN_FILE
+from autograder.base.shell import display_path, quote_path
 from autograder.course.errors import CourseError
 from autograder.course.files import read_optional
 from autograder.grading.fingerprints import fingerprint
-from autograder.own_labs import HIDDEN_DIR, ORIGIN_FILE
-from autograder.shell import display_path, quote_path
 
 
 class LabOrigin(msgspec.Struct, frozen=True):

@@ -13,7 +13,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.errors import CourseError
 from autograder.course.settings.policy import PolicySettings, SettingsError
 

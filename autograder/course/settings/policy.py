@@ -9,7 +9,7 @@ from typing import Annotated, Any
 
 import msgspec
 
-from autograder.catalog import DEFAULT_CAP, NO_CAP
+from autograder.base.catalog import DEFAULT_CAP, NO_CAP
 from autograder.course.settings.deadlines import parse_extension, parse_penalty, parse_time
 
 Text = Annotated[str, msgspec.Meta(min_length=1)]

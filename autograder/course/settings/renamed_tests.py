@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from autograder.catalog import RENAMED_TESTS
+from autograder.base.catalog import RENAMED_TESTS
 
 
 def current_name(lab: str, test: str) -> str | None:

@@ -13,13 +13,13 @@ from types import ModuleType
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY, Lab, LabError
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY, Lab, LabError
+from autograder.base.own_labs import HIDDEN_DIR, register_course
+from autograder.base.shell import display_path
 from autograder.course.settings.policy import SettingsError
 from autograder.course.settings.renamed_tests import current_name
 from autograder.grading import instructor_tests
 from autograder.grading.tests import all_tests, tests_by_module, tests_in
-from autograder.own_labs import HIDDEN_DIR, register_course
-from autograder.shell import display_path
 
 _GRADED = re.compile(rb"^@(?:\w+\.)*(?:points|optional)\b", re.MULTILINE)
 

@@ -16,7 +16,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from autograder.catalog import REPOSITORY, Lab
+from autograder.base.catalog import REPOSITORY, Lab
 from autograder.course.files import private_directory, writing_csv
 from autograder.course.similarity.copies import CopyFinder, Group
 from autograder.course.spreadsheets.cells import escape_cell

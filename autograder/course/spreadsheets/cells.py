@@ -3,7 +3,7 @@
 import re
 import unicodedata
 
-from autograder.sanitize import line
+from autograder.base.sanitize import line
 
 MAX_CELL_LENGTH = 1_000  # characters
 # A spreadsheet treats a cell as a formula if it starts with one of these (ASCII or full-width).

@@ -6,8 +6,8 @@ import re
 from collections.abc import Collection, Sequence
 from pathlib import Path
 
+from autograder.base.failure import RULES
 from autograder.course.stubs.markers import StubsError
-from autograder.failure import RULES
 from autograder.grading.handout_rules import FENCE_OR_HEADING, Rule, rules_in
 
 _TITLE = re.compile(r"\A\*\*[^*]+\.\*\*\s*")

@@ -10,7 +10,9 @@ from dataclasses import dataclass, field, replace
 from importlib.util import find_spec
 from pathlib import Path
 
-from autograder.catalog import BUILT_IN, Lab
+from autograder.base.catalog import BUILT_IN, Lab
+from autograder.base.project import install_command
+from autograder.base.text_files import replace_file
 from autograder.course.lab_files import (
     SAVED_WORK_DIR,
     files_from_solution,
@@ -20,8 +22,6 @@ from autograder.course.stubs.guidance import read_edition
 from autograder.course.stubs.markers import MarkerError, StubsError
 from autograder.course.stubs.source import stub_source
 from autograder.grading.fingerprints import FINGERPRINTS_FILE, add_fingerprints, fingerprint
-from autograder.project import install_command
-from autograder.text_files import replace_file
 
 _DESIGN_NOTES = "DESIGN.md"  # the book includes it
 _REPLACED_DIR = Path("_build", "replaced")  # beside labs/

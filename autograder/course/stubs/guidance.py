@@ -21,11 +21,11 @@ from typing import Any
 
 import msgspec
 
-from autograder.catalog import BUILT_IN
+from autograder.base.catalog import BUILT_IN
+from autograder.base.steps import MODES, STEPS_FILE, Mode, Step, encode_steps
+from autograder.base.text_files import replace_file
 from autograder.course.stubs.markers import StubsError
 from autograder.grading.handout_rules import HINTS_FILE
-from autograder.steps import MODES, STEPS_FILE, Mode, Step, encode_steps
-from autograder.text_files import replace_file
 
 APPROACH_TITLES: Mapping[Mode, str] = {"guided": "Approach", "design": "Hint: the approach"}
 OUTLINE_TITLE = "Hint: an outline"

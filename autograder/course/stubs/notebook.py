@@ -20,7 +20,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-from autograder.catalog import BUILT_IN, REPOSITORY, Lab, given_file
+from autograder.base.catalog import BUILT_IN, REPOSITORY, Lab, given_file
+from autograder.base.main_path import MAIN_LABS
+from autograder.base.steps import STEPS_FILE, encode_steps
 from autograder.course.stubs.excerpts import (
     bold_headings,
     design_notes,
@@ -55,8 +57,6 @@ from autograder.grading.handout_rules import HINTS_FILE
 from autograder.grading.notebook.cells import check_id, expected_ids, file_id, files_first
 from autograder.grading.notebook.magics import MAGIC
 from autograder.grading.tests import OWN_LAYERS, tests_of
-from autograder.main_path import MAIN_LABS
-from autograder.steps import STEPS_FILE, encode_steps
 
 _NBGRADER_SCHEMA = 3
 # Syntax that Jupyter cannot render: directives, roles, and links without text.

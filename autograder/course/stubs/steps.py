@@ -17,7 +17,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.steps import Step
 from autograder.cluster.runner.decorators import citations_of
 from autograder.course.stubs.excerpts import select_clauses, select_rules, split_rule
 from autograder.course.stubs.guidance import APPROACH_TITLES, place_for_approach
@@ -28,7 +29,6 @@ from autograder.grading.handout_rules import FENCE_OR_HEADING, Rule, rules_in
 from autograder.grading.notebook.runner import SelectionError, select_tests
 from autograder.grading.progress.unwritten import stubs_in
 from autograder.grading.tests import ListedTest
-from autograder.steps import Step
 
 _NUMBER = re.compile(r"\w+ (\d[\w.]*):")  # as in "Step 3A.2: vote"
 _REVIEW_TAG = "review"  # of a check in a step that adds no feature

@@ -10,9 +10,9 @@ from collections.abc import Collection, Iterable
 from itertools import islice
 from pathlib import Path
 
+from autograder.base.sanitize import line
 from autograder.cluster.hosts.machine import is_shortage
 from autograder.grading.file_names import is_notebook, is_python
-from autograder.sanitize import line
 
 MAX_DEPTH = 8  # nested directories
 MAX_DIRECTORY_ENTRIES, MAX_ENTRIES = 2_000, 20_000  # entries that are examined

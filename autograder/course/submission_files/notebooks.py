@@ -8,7 +8,8 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.sanitize import line
 from autograder.course.submission_files.candidates import (
     Candidate,
     Candidates,
@@ -36,7 +37,6 @@ from autograder.grading.notebook.cells import (
 )
 from autograder.grading.source_text import normalize
 from autograder.grading.validation import SIZE_LIMIT
-from autograder.sanitize import line
 
 _MAX_FILES_PER_NOTEBOOK = 30
 # Match only the string literals that `repr` can produce.

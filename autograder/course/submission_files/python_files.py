@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from autograder.catalog import LABS, Lab, given_file, own_files
+from autograder.base.catalog import LABS, Lab, given_file, own_files
 from autograder.course.submission_files.candidates import (
     Candidate,
     Candidates,

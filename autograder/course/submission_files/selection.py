@@ -6,7 +6,7 @@ from collections.abc import Collection, Container, Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
 from autograder.course.submission_files.candidates import (
     Candidate,
     Candidates,

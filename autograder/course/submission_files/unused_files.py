@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 
-from autograder.catalog import LABS, Lab, given_file
+from autograder.base.catalog import LABS, Lab, given_file
 from autograder.course.submission_files.candidates import Candidate, Candidates
 from autograder.course.submission_files.contents import Contents
 from autograder.course.submission_files.directory import PathParts, ReadError, format_paths

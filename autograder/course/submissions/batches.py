@@ -9,7 +9,7 @@ from datetime import datetime, tzinfo
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.files import hash_files, portable_path, read_json, write_json
 from autograder.course.submissions.receipts import (
     read_arrival,

@@ -14,7 +14,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import private_directory, read_json, write_json
 from autograder.course.submissions.findings import Findings, Interval, Moment

@@ -15,7 +15,7 @@ from typing import TypeVar
 import msgspec
 from msgspec.structs import replace
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write, hash_files, unreadable
 from autograder.course.submission_files import Submission

@@ -11,10 +11,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.catalog import LABS, Lab, assignment_named
+from autograder.base.catalog import LABS, Lab, assignment_named
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.course.errors import CourseError
 from autograder.course.submission_files import Submission, collect
-from autograder.sanitize import MAX_SENTENCE, line
 
 SAFE_BYTES = frozenset(f"{string.ascii_letters}{string.digits}@+._-".encode())
 MAX_NAME_LENGTH = 120  # characters in a file name, excluding the suffix

@@ -11,10 +11,10 @@ from collections.abc import Container
 from itertools import islice
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.course.submissions.students import is_real_directory, other_uploads
 from autograder.grading.file_names import is_notebook
-from autograder.sanitize import MAX_SENTENCE, line
 
 # Stored results are recognized by this prefix, so it must not change.
 UNREADABLE_PREFIX = "Nothing could be read of "

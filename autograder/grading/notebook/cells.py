@@ -16,7 +16,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
 from autograder.grading.notebook.magics import Header as Header
 from autograder.grading.notebook.magics import Piece, split_cell
 from autograder.grading.notebook.magics import split_header as split_header

@@ -14,13 +14,13 @@ from typing import Self
 
 import msgspec
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.sanitize import block
 from autograder.grading.notebook.display import Failure, ResultsTable, Screen
 from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Planned, Refused
 from autograder.grading.notebook.file_sync import counted_files, sync_warnings
 from autograder.grading.notebook.kernel import NoTraceback, is_validating
 from autograder.report.diagram_files import figures_in
-from autograder.sanitize import block
 
 _STDERR_TAIL_BYTES = 20_000  # kept if the process crashes; enough for faulthandler's stacks
 _TIME_LIMIT_ADVICE = """

@@ -6,6 +6,8 @@ import difflib
 from pathlib import Path
 from typing import Any
 
+from autograder.base.sanitize import escaped
+from autograder.base.text_files import replace_file
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.cell_record import (
     THIS_KERNEL,
@@ -17,8 +19,6 @@ from autograder.grading.notebook.cell_record import (
 )
 from autograder.grading.notebook.file_sync import find_lab, read_text, saved_notebooks
 from autograder.grading.notebook.versions import same_text, version_of
-from autograder.sanitize import escaped
-from autograder.text_files import replace_file
 
 _MAX_LINES = 400  # of the difference
 _LABELS = {"-": "file", "+": "cell"}

@@ -7,7 +7,9 @@ import traceback
 from collections.abc import Iterator
 from contextlib import closing, redirect_stdout
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.sanitize import block, line
+from autograder.base.verdict import Verdict
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.message_parts import parts_of
@@ -15,8 +17,6 @@ from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.grading.notebook.lab_directory import lab_directory
 from autograder.grading.notebook.proxies import calling_frame
 from autograder.report.logs.rows import printed_rows
-from autograder.sanitize import block, line
-from autograder.verdict import Verdict
 from labs.node import RPCError
 
 TIME_LIMIT = 90.0  # virtual seconds

@@ -7,8 +7,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from autograder.catalog import NO_CAP
-from autograder.checkers.labels import counted
+from autograder.base.catalog import NO_CAP
+from autograder.base.sanitize import MAX_SENTENCE, attributes, escaped, line
+from autograder.base.verdict import AFTER_LOOP, LabVerdict, TestVerdict, Verdict
+from autograder.base.wording import counted
 from autograder.grading.course_points import with_cap
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.events import Help, StepReport
@@ -24,8 +26,6 @@ from autograder.report.summary import (
     describe_points,
     problem_lines,
 )
-from autograder.sanitize import MAX_SENTENCE, attributes, escaped, line
-from autograder.verdict import AFTER_LOOP, LabVerdict, TestVerdict, Verdict
 
 _FRAME_HEIGHT = 620  # of a diagram's frame, in pixels
 _COLORS = {  # for light and dark themes

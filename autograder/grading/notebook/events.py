@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
-from autograder.catalog import NO_CAP
-from autograder.verdict import TestVerdict
+from autograder.base.catalog import NO_CAP
+from autograder.base.verdict import TestVerdict
 
 
 class Checks(msgspec.Struct, frozen=True):

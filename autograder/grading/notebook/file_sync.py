@@ -15,7 +15,7 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
 from autograder.grading.file_names import lab_named, match_name
 from autograder.grading.fingerprints import fingerprint, is_handout_version
 from autograder.grading.notebook import cells

@@ -13,7 +13,7 @@ from importlib.machinery import FileFinder
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import GIVEN, LABS, own_files
+from autograder.base.catalog import GIVEN, LABS, own_files
 from autograder.grading.notebook.file_sync import find_lab, read_text
 from labs.node.hosts import load
 

@@ -6,14 +6,14 @@ import os
 import shutil
 from pathlib import Path
 
-from autograder.catalog import BUILT_IN, GIVEN, LABS, Lab, LabError
+from autograder.base.catalog import BUILT_IN, GIVEN, LABS, Lab, LabError
+from autograder.base.own_labs import LAB_FILE, register
 from autograder.grading.fingerprints import is_handout_version
 from autograder.grading.instructor_tests import check_imports
 from autograder.grading.locations import has_labs, lab_at
 from autograder.grading.notebook.cell_record import read_record
 from autograder.grading.notebook.check_run import CannotCheck
 from autograder.grading.notebook.kernel import is_validating
-from autograder.own_labs import LAB_FILE, register
 
 _chosen: Path | None = None
 

@@ -11,7 +11,10 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.sanitize import block
+from autograder.base.shell import WINDOWS, relative_path
+from autograder.base.verdict import AFTER_LOOP, TestVerdict, Verdict
 from autograder.cluster.network_profile import describe_quiet_seed
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.grading.notebook import kernel
@@ -28,9 +31,6 @@ from autograder.grading.notebook.lab_directory import (
 from autograder.grading.notebook.panel import Panel
 from autograder.report.summary import group_failures, is_stub, problem_lines
 from autograder.report.wrapping import LABEL_WIDTH, wrap, wrap_fields
-from autograder.sanitize import block
-from autograder.shell import WINDOWS, relative_path
-from autograder.verdict import AFTER_LOOP, TestVerdict, Verdict
 
 _MAX_FAILURES = 1  # that are shown in full
 _MAX_ERROR_LENGTH = 4_000  # characters of the first failure in the exception's message

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.explorer import loading, session
 from autograder.explorer.loading import CannotExplore
 from autograder.explorer.report import OWN_CODE, Exploration

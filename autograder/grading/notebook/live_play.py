@@ -14,7 +14,8 @@ import json
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
+from autograder.base.sanitize import escaped
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.check_run import CannotCheck
 from autograder.grading.notebook.lab_directory import (
@@ -27,7 +28,6 @@ from autograder.grading.notebook.play_process import ReplayFailed, ReplayProcess
 from autograder.grading.notebook.play_recording import recording_output
 from autograder.grading.notebook.play_session import Session, read_example
 from autograder.play.replay import Question, game_of, playable_labs
-from autograder.sanitize import escaped
 
 _MAX_SEED = 2**53 - 1  # JavaScript would round a larger one
 _OURS = "This is a recording of our solution."

@@ -17,10 +17,10 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.project import install_command
 from autograder.grading.locations import labs_in
 from autograder.grading.notebook.file_sync import read_saved_notebook
-from autograder.project import install_command
 
 # Cells whose output differs between runs: the state of a file, and progress with timings.
 _VARYING_OUTPUT = re.compile(r"(?m)^(?:%%(?:lab|write)file |%load_ext |(?:check|demo|explore)\()")

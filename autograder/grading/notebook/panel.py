@@ -8,13 +8,13 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from autograder.base.sanitize import escaped
+from autograder.base.verdict import TestVerdict
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.check_run import CheckRun
 from autograder.grading.notebook.display import CellScreen, ResultsTable
 from autograder.grading.notebook.events import Checks
 from autograder.report.summary import is_stub, list_problems
-from autograder.sanitize import escaped
-from autograder.verdict import TestVerdict
 
 _MORE_SEEDS = 9  # three for each network profile
 # A reloaded page reconnects its widgets, but no longer updates other outputs. This notice is visible

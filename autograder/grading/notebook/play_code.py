@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.grading.fingerprints import is_handout_version
 from autograder.grading.notebook.file_sync import counted_cells, read_text
 from autograder.grading.overlay import overlay

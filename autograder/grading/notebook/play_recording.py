@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from autograder.base.sanitize import escaped, script_json
 from autograder.play import stage
-from autograder.sanitize import escaped, script_json
 
 # Front ends run an output's script in different places, so it cannot find its own output. Instead it
 # shows every recording that is still waiting. Showing one replaces the element that holds its data.

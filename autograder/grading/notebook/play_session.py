@@ -15,11 +15,11 @@ from typing import Any, Literal
 
 import msgspec
 
+from autograder.base.shell import quote_path
 from autograder.grading.notebook.play_code import Code, CodeWatcher
 from autograder.grading.notebook.play_process import ReplayFailed, ReplayProcess
 from autograder.play.examples import example_path
 from autograder.play.replay import Question, game_of
-from autograder.shell import quote_path
 
 _FIRST_WAIT = 0.25  # seconds; most replays are then answered in one round trip
 _ABANDONED = 2.0  # seconds without a repetition, after which a question yields to another page's

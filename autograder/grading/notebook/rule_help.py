@@ -5,11 +5,11 @@ The cells below a check belong to its tests, but a test can fail on an earlier s
 
 from __future__ import annotations
 
-from autograder.catalog import LABS, given_file
-from autograder.failure import INVARIANTS, Rule
+from autograder.base.catalog import LABS, given_file
+from autograder.base.failure import INVARIANTS, Rule
+from autograder.base.steps import steps_of
 from autograder.grading.handout_rules import rules_in
 from autograder.grading.notebook.events import Help
-from autograder.steps import steps_of
 
 
 def find_help(lab: str, test: str, rule: Rule | None, clause: str = "") -> Help | None:

@@ -22,7 +22,9 @@ from typing import Protocol
 import msgspec
 import pytest
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.own_labs import register
+from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
 from autograder.cluster.runner.discovery import suite_of
@@ -50,14 +52,12 @@ from autograder.grading.tests import (
     undecided,
     weighted,
 )
-from autograder.own_labs import register
 from autograder.report.code_text import excerpt_of, fit_excerpt
 from autograder.report.failure_text import split_fields
 from autograder.report.progress import Stage, progress_lines
 from autograder.report.rule_status import cited_rule
 from autograder.report.wrapping import format_fields
 from autograder.suites.support.marks import needs_processes
-from autograder.verdict import TestVerdict, Verdict
 
 _CODE_SIZE = 16, 70  # rows and columns in a failure's plain text, which Validate shows
 # A browser would have to compile these plugins' imports. Assertion rewriting does not affect the suites,

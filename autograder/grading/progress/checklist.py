@@ -7,10 +7,10 @@ from dataclasses import dataclass, replace
 
 import msgspec
 
-from autograder.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab
+from autograder.base.main_path import WARM_UP, WARM_UP_LAB, WARM_UP_PAGE, lab_label
+from autograder.base.steps import Step, steps_of
 from autograder.grading.tests import ListedTest, list_tests, tests_by_module
-from autograder.main_path import WARM_UP, WARM_UP_LAB, WARM_UP_PAGE, lab_label
-from autograder.steps import Step, steps_of
 
 
 @dataclass(frozen=True)

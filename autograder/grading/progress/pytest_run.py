@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.verdict import TestVerdict
 from autograder.grading.course_points import PointsError, for_practice, is_working_in
 from autograder.grading.options import lab_options
 from autograder.grading.progress.stages import progress_of_run
 from autograder.report.progress import Progress
-from autograder.verdict import TestVerdict
 
 
 def progress_of_session(

@@ -6,14 +6,14 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.base.catalog import Lab
+from autograder.base.steps import Step, steps_named
+from autograder.base.verdict import TestVerdict
 from autograder.grading.progress.checklist import Checklist, checklist_of
 from autograder.grading.progress.position import Position, code_digest, read_position
 from autograder.grading.progress.unwritten import find_stubs, may_use
 from autograder.report.progress import Progress, Stage
 from autograder.report.summary import has_failure, is_stub
-from autograder.steps import Step, steps_named
-from autograder.verdict import TestVerdict
 
 
 def progress_of_run(

@@ -8,6 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.shell import relative_path
+from autograder.base.steps import Step
+from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.grading.grade import GradingRequest, VerdictCollector
 from autograder.grading.progress.checklist import Checklist
@@ -21,9 +24,6 @@ from autograder.grading.progress.stages import progress_at
 from autograder.grading.progress.unwritten import find_stubs
 from autograder.grading.tests import all_tests, undecided, weighted
 from autograder.report.progress import Progress, Stage
-from autograder.shell import relative_path
-from autograder.steps import Step
-from autograder.verdict import TestVerdict
 
 _TESTS_PER_WORKER = 4  # fewer would not repay a worker's start
 

@@ -10,7 +10,7 @@ from contextlib import contextmanager, nullcontext
 
 import pytest
 
-from autograder import sanitize
+from autograder.base import sanitize
 from autograder.cluster.runner.interrupts import interrupts_deferred
 from autograder.grading.sweep.tally import Tally
 

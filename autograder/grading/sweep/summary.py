@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from autograder import sanitize
-from autograder.checkers.labels import counted
+from autograder.base import sanitize
+from autograder.base.wording import counted
 from autograder.cluster.runner.runs import shortest_failure
 from autograder.grading.sweep.tally import Tally, failed_of, headline
 from autograder.report.wrapping import wrap

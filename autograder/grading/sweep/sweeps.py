@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, TypeVar, cast
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.runs import Outcome, Runner, Test, shortest_failure
 from autograder.grading.options import lab_options
@@ -17,7 +18,6 @@ from autograder.grading.sweep.summary import SweptTest, summary_lines
 from autograder.grading.sweep.tally import Tally
 from autograder.report.wrapping import wrap
 from autograder.suites.seeds import SEEDS
-from autograder.verdict import Verdict
 
 if TYPE_CHECKING:
     from autograder.cluster.runner.pool import RunnerPool

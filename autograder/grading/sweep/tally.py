@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 
-from autograder.checkers.labels import counted
+from autograder.base.verdict import Verdict
+from autograder.base.wording import counted
 from autograder.cluster.runner.judgment import INTERNAL_ERROR
 from autograder.cluster.runner.runs import Outcome, shortest_failure
 from autograder.cluster.shrinking.same_failure import normalize_message
-from autograder.verdict import Verdict
 
 _SOURCE_LINE = re.compile(r"\.py:\d+")
 _APOSTROPHE = re.compile(r"(?<=\w)'(?=[st]\b)")  # in "c1's put", it does not start a string

@@ -11,13 +11,13 @@ from __future__ import annotations
 from random import Random
 from typing import Any
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Lock as Model
 from autograder.checkers import check
 from autograder.checkers.finding import Finding, Judgement
 from autograder.checkers.history import History
 from autograder.maelstrom.rpc import EmptyReply, Rpc
 from autograder.maelstrom.workload import Client, Request, Workload
-from autograder.verdict import Verdict
 from labs.node.errors import KeyDoesNotExist, PreconditionFailed, RPCError
 
 LOCKS = 3  # the number in use at any time

@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from random import Random
 from typing import Any
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.finding import Judgement
 from autograder.checkers.history import History
 from autograder.checkers.transactions import LEVELS, SYNONYMS, WEAKER, judge_transactions
 from autograder.maelstrom.rpc import Reply, Rpc
 from autograder.maelstrom.workload import Client, Request, Workload
-from autograder.verdict import Verdict
 
 DEFAULT_MODEL = "strict-serializable"
 

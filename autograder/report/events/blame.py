@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from autograder.base.failure import Failure
 from autograder.checkers.history import Operation
 from autograder.cluster.trace import Event
-from autograder.failure import Failure
 
 
 def relevant_nodes(

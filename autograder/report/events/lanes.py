@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 
 import msgspec
 
+from autograder.base.sanitize import line
 from autograder.report.diagram_input import Scene, node_names
-from autograder.sanitize import line
 
 _MAX_LANES = 12  # any further clients and nodes share one lane
 SHARED_LANE = "others"

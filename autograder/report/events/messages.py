@@ -8,13 +8,13 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.sanitize import block, line
 from autograder.checkers import labels
 from autograder.checkers.history import Operation
 from autograder.cluster.trace import Message
 from autograder.report.diagram_input import Transmission, decode_body
 from autograder.report.events.model import MAX_DETAIL, MAX_LABEL, DiagramEvent
 from autograder.report.events.operations import call_label
-from autograder.sanitize import block, line
 
 # Limits on the message bodies that a diagram includes, in characters.
 _MAX_BODY, _MIN_BODY, _MAX_TOTAL_BODIES = 1_500, 200, 2_000_000

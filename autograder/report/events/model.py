@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
+from autograder.base.sanitize import line
 from autograder.checkers.history import Operation
 from autograder.cluster.trace import Event, Message
 from autograder.report.diagram_input import Scene
-from autograder.sanitize import line
 
 MAX_LABEL = 160  # characters in a row's label
 MAX_DETAIL = 300  # characters of text that came from a node or a test

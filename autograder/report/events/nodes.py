@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from autograder.checkers.labels import format_value
+from autograder.base.sanitize import line
+from autograder.base.wording import format_value
 from autograder.cluster.crash_points import FileAccess
 from autograder.cluster.trace import Event, Reason
 from autograder.report.diagram_input import Scene, end_time
 from autograder.report.events.messages import MessageIndex
 from autograder.report.events.model import MAX_DETAIL, MAX_LABEL, DiagramEvent
-from autograder.sanitize import line
 
 _FILE_KINDS = {"file", "disk"}
 _FILE_VERBS = {"replace": "rename", "append": "append to", "names": "list"}

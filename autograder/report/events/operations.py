@@ -7,13 +7,13 @@ from dataclasses import replace
 
 import msgspec
 
+from autograder.base.error_codes import ErrorTable
+from autograder.base.sanitize import line
 from autograder.checkers import labels
 from autograder.checkers.history import Operation
 from autograder.cluster.trace import Message
-from autograder.error_codes import ErrorTable
 from autograder.report.diagram_input import Scene, decode_body
 from autograder.report.events.model import BADGES, DiagramEvent, number_evidence, operation_id
-from autograder.sanitize import line
 
 _LONG_RESULT = 12  # characters; a result this long is not shown twice in one label
 

@@ -17,9 +17,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Any
 
+from autograder.base.failure import Kind
+from autograder.base.wording import format_duration, format_value
 from autograder.checkers.history import Operation, short
-from autograder.checkers.labels import format_duration, format_value
-from autograder.failure import Kind
 from autograder.report.diagram_input import Scene
 from autograder.report.events.causes import (
     direct_causes,

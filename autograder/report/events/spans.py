@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 import msgspec
 
+from autograder.base.sanitize import line
 from autograder.report.events.model import DiagramEvent
-from autograder.sanitize import line
 
 
 class Span(msgspec.Struct, frozen=True, array_like=True):

@@ -6,7 +6,8 @@ import importlib
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
-from autograder.failure import Failure, Kind
+from autograder.base.failure import Failure, Kind
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.report.diagram_input import Scene, end_time, find_transmissions
 from autograder.report.events.blame import relevant_nodes
 from autograder.report.events.causes import event_at_moment
@@ -17,7 +18,6 @@ from autograder.report.events.nodes import node_events
 from autograder.report.events.operations import merge_with_messages, operation_events
 from autograder.report.events.spans import Span, find_spans
 from autograder.report.events.state_table import Board
-from autograder.sanitize import MAX_SENTENCE, line
 
 LaneIndexes = Mapping[str, int]
 

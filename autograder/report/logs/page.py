@@ -6,11 +6,11 @@ import re
 from collections.abc import Iterable, Sequence
 from importlib.resources import files
 
+from autograder.base.sanitize import escaped, script_json
 from autograder.report.logs.rows import MAX_DETAIL, OUTPUT_KINDS, Row
 from autograder.report.logs.text import Log
 from autograder.report.render.html import STATES_JS, document, render_failure
 from autograder.report.states.page_data import page_data
-from autograder.sanitize import escaped, script_json
 
 MAX_ROWS = 300_000
 MAX_CHARACTERS = 1 << 26

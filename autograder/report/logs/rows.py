@@ -9,14 +9,14 @@ from typing import NamedTuple
 
 import msgspec
 
+from autograder.base.error_codes import ErrorTable
+from autograder.base.sanitize import block, line
 from autograder.checkers.history import Operation
 from autograder.cluster.states import States
 from autograder.cluster.trace import Event, Message, Reason
 from autograder.cluster.transcript import Entry, Transcript
-from autograder.error_codes import ErrorTable
 from autograder.report.states.page_data import Position, position
 from autograder.report.states.text import MAX_CHANGES, describe_change
-from autograder.sanitize import block, line
 from labs.node.hosts.output import TAG
 
 MAX_DETAIL = 2_000  # characters of a message, an operation or an event

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.message_parts import parts_of
 from autograder.cluster.runner.runs import Outcome
 from autograder.cluster.states import States
@@ -12,8 +14,6 @@ from autograder.report.events.blame import relevant_nodes
 from autograder.report.logs.rows import Row, all_rows, printed_rows
 from autograder.report.states.page_data import Position
 from autograder.report.states.suspects import suspects_first
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
-from autograder.verdict import Verdict
 
 
 @dataclass(frozen=True)

@@ -10,9 +10,9 @@ from collections.abc import Sequence
 from importlib.resources import files
 from typing import NamedTuple
 
+from autograder.base.sanitize import escaped, line
 from autograder.checkers.finding import Dependency
 from autograder.checkers.labels import describe_micro_ops
-from autograder.sanitize import escaped, line
 
 CSS = files("autograder.report.render").joinpath("cycle.css").read_text(encoding="utf-8")
 MAX_TRANSACTIONS = 12

@@ -8,6 +8,7 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.sanitize import line
 from autograder.report.diagram_input import Scene
 from autograder.report.events.folding import fold_label
 from autograder.report.events.lanes import SHARED_LANE, Lane, assign_lanes
@@ -17,7 +18,6 @@ from autograder.report.events.state_table import Board
 from autograder.report.events.timeline import timeline_for
 from autograder.report.states.diagram_rows import Changes, diagram_states
 from autograder.report.states.page_data import EMBEDDED_BYTES, PAGE_BYTES
-from autograder.sanitize import line
 
 MAX_EVENTS = 15_000  # events that a diagram includes, around the selected ones
 

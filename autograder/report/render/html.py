@@ -7,17 +7,8 @@ import hashlib
 import re
 from importlib.resources import files
 
-from autograder.cluster.runner.message_parts import parts_of
-from autograder.failure import Failure
-from autograder.report.diagram_input import Scene, cause_fields
-from autograder.report.events.spans import Span
-from autograder.report.events.state_table import Cell
-from autograder.report.failure_text import state_with_hint
-from autograder.report.render.cycle import cycle_figure
-from autograder.report.render.diagram_data import Drawing, Row
-from autograder.report.render.layout import Item, Layout
-from autograder.report.render.svg import render_cell, render_shape, render_span, render_svg
-from autograder.sanitize import (
+from autograder.base.failure import Failure
+from autograder.base.sanitize import (
     MAX_EVIDENCE,
     MAX_SENTENCE,
     attributes,
@@ -26,7 +17,16 @@ from autograder.sanitize import (
     line,
     script_json,
 )
-from autograder.verdict import Verdict
+from autograder.base.verdict import Verdict
+from autograder.cluster.runner.message_parts import parts_of
+from autograder.report.diagram_input import Scene, cause_fields
+from autograder.report.events.spans import Span
+from autograder.report.events.state_table import Cell
+from autograder.report.failure_text import state_with_hint
+from autograder.report.render.cycle import cycle_figure
+from autograder.report.render.diagram_data import Drawing, Row
+from autograder.report.render.layout import Item, Layout
+from autograder.report.render.svg import render_cell, render_shape, render_span, render_svg
 
 _FILES = files("autograder.report")
 

@@ -6,6 +6,7 @@ import math
 import textwrap
 from collections.abc import Iterator
 
+from autograder.base.sanitize import MAX_SENTENCE, attributes, block, escaped, line
 from autograder.report.diagram_input import Scene, cause_fields
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board, Cell
@@ -24,7 +25,6 @@ from autograder.report.render.layout import (
     compute_layout,
     wrap_name,
 )
-from autograder.sanitize import MAX_SENTENCE, attributes, block, escaped, line
 
 WIDTH = 760.0  # pixels; about the width of a printed page
 _SPAN_WIDTHS = {

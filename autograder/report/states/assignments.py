@@ -12,11 +12,11 @@ import warnings
 from collections import Counter
 from collections.abc import Iterator
 
+from autograder.base.failure import Frame
+from autograder.base.sanitize import line
+from autograder.base.verdict import Assignment
 from autograder.cluster.states import Field, States
-from autograder.failure import Frame
 from autograder.report.states.calls import Call
-from autograder.sanitize import line
-from autograder.verdict import Assignment
 from labs.node.hosts.code_paths import MAX_SOURCE_CHARS
 from labs.node.hosts.control import Visit
 

@@ -19,13 +19,13 @@ from statistics import median_high
 
 from msgspec.structs import replace
 
+from autograder.base.failure import Failure, Frame, Kind, Traceback
+from autograder.base.sanitize import MAX_EVIDENCE, line
+from autograder.base.verdict import Function, Line
 from autograder.cluster.states import States
-from autograder.failure import Failure, Frame, Kind, Traceback
 from autograder.report.code_text import bounded, format_excerpt, without_comments
 from autograder.report.states.assignments import last_assignment
 from autograder.report.states.calls import Call
-from autograder.sanitize import MAX_EVIDENCE, line
-from autograder.verdict import Function, Line
 from labs.node.hosts.control import CodePath, FunctionSource, Visit
 
 _MAX_FUNCTIONS = 4

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from autograder.base.sanitize import line
 from autograder.cluster.states import Field, States
 from autograder.cluster.trace import Event, Message
 from autograder.report.diagram_input import Scene
@@ -12,7 +13,6 @@ from autograder.report.events.blame import relevant_nodes
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
 from autograder.report.states.page_data import Position, page_data, position
 from autograder.report.states.suspects import suspects_first
-from autograder.sanitize import line
 
 Changes = Sequence[tuple[int, str]]  # the index of a lane, and the text to show on it
 

@@ -5,16 +5,16 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 
-from autograder.catalog import given_file, own_files
+from autograder.base.catalog import given_file, own_files
+from autograder.base.failure import Failure, Kind, Traceback
+from autograder.base.verdict import Function, Verdict
 from autograder.cluster.runner.runs import Outcome
 from autograder.cluster.states import States
-from autograder.failure import Failure, Kind, Traceback
 from autograder.report.code_text import format_excerpt
 from autograder.report.failure_text import observed_text
 from autograder.report.states import text
 from autograder.report.states.calls import Call
 from autograder.report.states.code_excerpt import code_excerpt, handling_excerpt, stack_excerpt
-from autograder.verdict import Function, Verdict
 from labs.node.hosts.control import CodePath
 
 _SAME_MOMENT = 5_000  # microseconds

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from autograder.base.failure import Failure
 from autograder.cluster.states import States
-from autograder.failure import Failure
 
 
 def suspects_first(states: States, failure: Failure | None, relevant: Sequence[str]) -> list[str]:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from autograder.base.failure import Failure
+from autograder.base.sanitize import line
 from autograder.cluster.states import DISK, SECTIONS, Field, States
-from autograder.failure import Failure
 from autograder.report.states.ranking import essential_fields, telling_fields
 from autograder.report.states.suspects import suspects_first
-from autograder.sanitize import line
 from labs.node.hosts.control import TIMERS, FieldKind
 from labs.node.hosts.state_values import CUT
 

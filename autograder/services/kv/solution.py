@@ -7,8 +7,8 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import GIVEN, SUITES
-from autograder.project import install_command
+from autograder.base.catalog import GIVEN, SUITES
+from autograder.base.project import install_command
 from autograder.services.kv.messages import load_methods
 from labs.node import Disk, Node
 from labs.node.hosts import load

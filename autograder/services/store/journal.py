@@ -6,7 +6,7 @@ import functools
 import sys
 from typing import Any
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from labs.node.hosts import load
 
 JOURNAL = "raft.journal"

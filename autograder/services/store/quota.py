@@ -14,7 +14,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.error_codes import WRONG_GROUP
+from autograder.base.error_codes import WRONG_GROUP
 from autograder.services.store.limits import FULL, MAX_STRING, with_reserve
 from autograder.services.store.snapshot_size import MeasuredMachine, encoded_size
 from labs.node import (

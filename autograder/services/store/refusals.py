@@ -9,7 +9,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TypeVar
 
-from autograder.error_codes import MAYBE, WRONG_GROUP
+from autograder.base.error_codes import MAYBE, WRONG_GROUP
 from autograder.services.store.limits import FULL
 from labs.node import Aborted, RPCError, messages
 

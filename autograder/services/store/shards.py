@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
-from autograder.error_codes import WRONG_GROUP
+from autograder.base.error_codes import WRONG_GROUP
 from autograder.services.kv.solution import LoadError
 from autograder.services.store.limits import extra_time
 from autograder.services.store.solution import Solution

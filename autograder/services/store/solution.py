@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.services.kv.solution import LoadError
 from labs.node import Node
 from labs.node.hosts import load

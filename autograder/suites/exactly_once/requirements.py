@@ -1,7 +1,7 @@
 """The rules of the `exactly_once` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import INVARIANTS
-from autograder.testing import Kind, Requirement, Rule
+from autograder.base.failure import INVARIANTS
+from autograder.testkit import Kind, Requirement, Rule
 
 OPERATIONS = Rule("exactly_once", "Operations", 1)
 EXACTLY_ONCE = Rule("exactly_once", "Exactly once", 2, guarantee="exactly-once execution")

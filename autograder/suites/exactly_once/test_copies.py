@@ -5,14 +5,14 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
-from autograder.suites.exactly_once.generated import walk_server
-from autograder.suites.exactly_once.harness import start, start_server
-from autograder.suites.support.appends import unique
+from autograder.suites.exactly_once.harness.fakes import OPERATION_TIMEOUT
+from autograder.suites.exactly_once.harness.store import start, start_server
+from autograder.suites.exactly_once.scenarios.generated import walk_server
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.races import race
-from autograder.suites.support.stalls import end_after_stall
-from autograder.testing import GAPS, Cluster, cases, enforces, points, rules
+from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.suites.support.scenarios.races import race
+from autograder.suites.support.stores.appends import unique
+from autograder.testkit import GAPS, Cluster, cases, enforces, points, rules
 
 HALF_AN_HOUR = 1_800.0  # seconds
 _OUTAGE = 5 * HALF_AN_HOUR  # through which a clerk keeps retrying

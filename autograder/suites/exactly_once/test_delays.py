@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
-from autograder.suites.exactly_once.harness import start, start_clerks
-from autograder.suites.support.pauses import pause_points
-from autograder.suites.support.scripts import log_step
-from autograder.suites.support.stalls import end_after_stall
-from autograder.testing import Cluster, First, enforces, points, rules
+from autograder.suites.exactly_once.harness.fakes import OPERATION_TIMEOUT
+from autograder.suites.exactly_once.harness.store import start, start_clerks
+from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.suites.support.scenarios.pauses import pause_points
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.testkit import Cluster, First, enforces, points, rules
 
 OPERATIONS = 300
 FAR_DELAY = 0.5  # seconds, one way

@@ -6,12 +6,12 @@ import asyncio
 import math
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
-from autograder.suites.exactly_once.harness import start, start_clerks
+from autograder.suites.exactly_once.harness.fakes import OPERATION_TIMEOUT
+from autograder.suites.exactly_once.harness.store import start, start_clerks
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.rates import first_gap, send_times
-from autograder.suites.support.stalls import end_after_stall
-from autograder.testing import Cluster, enforces, points
+from autograder.suites.support.operations.rates import first_gap, send_times
+from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.testkit import Cluster, enforces, points
 
 # exceeds the recursion limit, and the number of times that a float can be doubled
 VERY_MANY = 1_100

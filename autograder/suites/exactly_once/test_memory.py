@@ -6,10 +6,14 @@ import asyncio
 from itertools import repeat
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.harness import TIDY, Clerk, Store, start_server
-from autograder.suites.exactly_once.memory import batches, check_freed_by_next_request, limit_growth
+from autograder.suites.exactly_once.checks.memory import (
+    batches,
+    check_freed_by_next_request,
+    limit_growth,
+)
+from autograder.suites.exactly_once.harness.store import TIDY, Clerk, Store, start_server
 from autograder.suites.support.marks import needs_processes
-from autograder.testing import Cluster, enforces, points
+from autograder.testkit import Cluster, enforces, points
 
 # this test takes most of the suite's time, so it starts first and others run in parallel
 CLERKS = 10_500

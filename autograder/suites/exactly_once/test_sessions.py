@@ -6,8 +6,8 @@ import asyncio
 from itertools import product
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
-from autograder.suites.exactly_once.harness import (
+from autograder.suites.exactly_once.harness.fakes import OPERATION_TIMEOUT
+from autograder.suites.exactly_once.harness.store import (
     CALLER,
     CLERK,
     DELIVERY_TIME,
@@ -16,10 +16,10 @@ from autograder.suites.exactly_once.harness import (
     start,
     start_clerks,
 )
-from autograder.suites.support.appends import check_appends, unique
-from autograder.suites.support.cancellation import CANCELABLE, call_and_cancel
-from autograder.suites.support.stalls import end_after_stall
-from autograder.testing import Cluster, SessionLost, enforces, points, rules
+from autograder.suites.support.clerks.cancellation import CANCELABLE, call_and_cancel
+from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.suites.support.stores.appends import check_appends, unique
+from autograder.testkit import Cluster, SessionLost, enforces, points, rules
 
 # Enough for a collision among random client IDs of 16 bits. IDs of 32 bits collide in 1 of 1,300 runs,
 # which is one reason why `LONG` gives that test only a third of the seeds.

@@ -8,7 +8,7 @@ from itertools import product
 from typing import Any
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.harness import (
+from autograder.suites.exactly_once.harness.store import (
     FORGIVING,
     Clerk,
     Store,
@@ -17,9 +17,9 @@ from autograder.suites.exactly_once.harness import (
     start_clerks,
     start_server,
 )
-from autograder.suites.support.appends import unique
-from autograder.suites.support.provoked import invalid_requests
-from autograder.testing import Cluster, enforces, points
+from autograder.suites.support.explanations.provoked import invalid_requests
+from autograder.suites.support.stores.appends import unique
+from autograder.testkit import Cluster, enforces, points
 from labs.node import MalformedRequest, NotSupported, RPCError
 
 # Distinct keys that a program might confuse with each other or with a missing key.

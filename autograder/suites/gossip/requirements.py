@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from autograder.testing import Kind, Requirement, Rule
+from autograder.testkit import Kind, Requirement, Rule
 
 ACKNOWLEDGMENTS = Rule("gossip", "Acknowledgments", 4, "General rules")
 SERVICES = Rule("gossip", "Services", 6, "General rules")

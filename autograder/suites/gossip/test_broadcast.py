@@ -6,8 +6,15 @@ import asyncio
 
 from autograder.maelstrom.nemesis import only_between_servers
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.broadcast_faults import (
+from autograder.suites.gossip.checks.broadcast_performance import busiest_since
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.scenarios.broadcast import (
+    check_catch_up_under_load,
+    check_crash_points,
+    check_resends_after_restart,
+    try_broadcast,
+)
+from autograder.suites.gossip.scenarios.broadcast_faults import (
     UNUSED_MESSAGE,
     crash_each,
     isolate_each,
@@ -19,16 +26,9 @@ from autograder.suites.gossip.broadcast_faults import (
     run_broadcast,
     with_rule,
 )
-from autograder.suites.gossip.broadcast_performance import busiest_since
-from autograder.suites.gossip.broadcast_scenarios import (
-    check_catch_up_under_load,
-    check_crash_points,
-    check_resends_after_restart,
-    try_broadcast,
-)
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends
-from autograder.testing import Cluster, Load, enforces, points, rules
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.task_races import check_broadcast_as_sender_ends
+from autograder.testkit import Cluster, Load, enforces, points, rules
 
 NODE = "gossip/broadcast.py:BroadcastNode"
 MAX_RATE = 20  # messages per second from one node while there are no broadcasts

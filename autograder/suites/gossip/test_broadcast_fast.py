@@ -3,8 +3,17 @@
 from __future__ import annotations
 
 from autograder.maelstrom.nemesis import only_between_servers
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.broadcast_faults import (
+from autograder.suites.gossip.checks.broadcast_performance import check_performance
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.harness.outages import OUTAGE
+from autograder.suites.gossip.scenarios.broadcast import (
+    check_broadcast_after_crash,
+    check_catch_up_under_load,
+    check_crash_points,
+    check_merge_after_isolation,
+    check_resends_after_restart,
+)
+from autograder.suites.gossip.scenarios.broadcast_faults import (
     crash_each,
     isolate_each,
     isolate_each_one_way,
@@ -12,18 +21,9 @@ from autograder.suites.gossip.broadcast_faults import (
     run_broadcast,
     with_rule,
 )
-from autograder.suites.gossip.broadcast_performance import check_performance
-from autograder.suites.gossip.broadcast_scenarios import (
-    check_broadcast_after_crash,
-    check_catch_up_under_load,
-    check_crash_points,
-    check_merge_after_isolation,
-    check_resends_after_restart,
-)
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.outages import OUTAGE
-from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends
-from autograder.testing import Cluster, Load, enforces, points, rules
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.task_races import check_broadcast_as_sender_ends
+from autograder.testkit import Cluster, Load, enforces, points, rules
 
 NODE = "gossip/broadcast_fast.py:FastBroadcast"
 FAULT_LOAD = Load(nodes=5, rate=30, time_limit=9, timeout=0.5, latency=0.1)

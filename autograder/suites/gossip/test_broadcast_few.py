@@ -5,8 +5,19 @@ from __future__ import annotations
 from dataclasses import replace
 
 from autograder.maelstrom.nemesis import only_between_servers
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.broadcast_faults import (
+from autograder.suites.gossip.checks.broadcast_performance import check_performance
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.harness.outages import OUTAGE
+from autograder.suites.gossip.scenarios.broadcast import (
+    check_broadcast_after_crash,
+    check_catch_up_under_load,
+    check_crash_points,
+    check_loss_inside_burst,
+    check_merge_after_split,
+    check_resends_after_restart,
+    check_survivors,
+)
+from autograder.suites.gossip.scenarios.broadcast_faults import (
     crash_busiest,
     crash_busiest_while_it_forwards,
     crash_each,
@@ -17,20 +28,9 @@ from autograder.suites.gossip.broadcast_faults import (
     run_broadcast,
     with_rule,
 )
-from autograder.suites.gossip.broadcast_performance import check_performance
-from autograder.suites.gossip.broadcast_scenarios import (
-    check_broadcast_after_crash,
-    check_catch_up_under_load,
-    check_crash_points,
-    check_loss_inside_burst,
-    check_merge_after_split,
-    check_resends_after_restart,
-    check_survivors,
-)
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.outages import OUTAGE
-from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends
-from autograder.testing import Cluster, Load, enforces, points, rules, variants
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.task_races import check_broadcast_as_sender_ends
+from autograder.testkit import Cluster, Load, enforces, points, rules, variants
 
 NODE = "gossip/broadcast_few.py:FewBroadcast"
 FAULT_LOAD = Load(nodes=5, rate=30, time_limit=9.5, timeout=0.5, latency=0.1)

@@ -6,9 +6,11 @@ from dataclasses import replace
 
 from autograder.maelstrom.partitions import drop_links, links_between
 from autograder.maelstrom.services import SERVICES
-from autograder.suites.gossip.anomalies import check_counter
-from autograder.suites.gossip.availability import check_all_succeeded
-from autograder.suites.gossip.counter_scenarios import (
+from autograder.suites.gossip.checks.availability import check_all_succeeded
+from autograder.suites.gossip.explanations.causes import check_counter
+from autograder.suites.gossip.harness.nodes import drive, set_up
+from autograder.suites.gossip.harness.outages import extend_message_limit, long_outage
+from autograder.suites.gossip.scenarios.counters import (
     add_at,
     add_while_isolated,
     add_while_store_unreachable,
@@ -17,10 +19,8 @@ from autograder.suites.gossip.counter_scenarios import (
     check_read_after_restart,
     run_final_reads,
 )
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.harness import drive, set_up
-from autograder.suites.gossip.outages import extend_message_limit, long_outage
-from autograder.testing import FAULTS, Cluster, GCounter, Load, enforces, points
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.testkit import FAULTS, Cluster, GCounter, Load, enforces, points
 
 PROGRAM = "gossip/counter.py:Counter"
 ROUNDS = 8

@@ -5,19 +5,19 @@ from __future__ import annotations
 from dataclasses import replace
 
 from autograder.maelstrom.workload import Request
-from autograder.suites.gossip.anomalies import check_counter
-from autograder.suites.gossip.availability import check_all_succeeded
-from autograder.suites.gossip.counter_scenarios import (
+from autograder.suites.gossip.checks.availability import check_all_succeeded
+from autograder.suites.gossip.explanations.causes import check_counter
+from autograder.suites.gossip.harness.nodes import drive
+from autograder.suites.gossip.scenarios.counters import (
     add_while_isolated,
     check_additions_during_gossip,
     check_crash_points,
     check_long_outage,
     run_final_reads,
 )
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.harness import drive
-from autograder.suites.gossip.task_races import race_requests
-from autograder.testing import FAULTS, Cluster, GCounter, Load, enforces, points
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.task_races import race_requests
+from autograder.testkit import FAULTS, Cluster, GCounter, Load, enforces, points
 
 PROGRAM = "gossip/counter_crdt.py:GrowOnlyCounter"
 FAULT_LOAD = Load(

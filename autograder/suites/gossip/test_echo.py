@@ -6,9 +6,9 @@ from random import Random
 from typing import Any
 
 from autograder.maelstrom.workload import Client, Request
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.availability import check_all_succeeded
-from autograder.testing import Cluster, Echo, Load, drive, enforces, points
+from autograder.suites.gossip.checks.availability import check_all_succeeded
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.testkit import Cluster, Echo, Load, drive, enforces, points
 
 NODE = "gossip/echo.py:EchoNode"
 PAYLOADS: tuple[Any, ...] = (

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.log_faults import crash_each, lose_power_at
-from autograder.suites.gossip.log_retries import check_retried_commit
-from autograder.suites.gossip.log_scenarios import (
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.log import (
     check_availability,
     check_commit_never_decreases,
     check_crash_points,
@@ -18,8 +16,10 @@ from autograder.suites.gossip.log_scenarios import (
     run_kafka,
     start_script,
 )
-from autograder.suites.gossip.task_races import race_log_updates
-from autograder.testing import Cluster, Load, enforces, points
+from autograder.suites.gossip.scenarios.log_faults import crash_each, lose_power_at
+from autograder.suites.gossip.scenarios.log_retries import check_retried_commit
+from autograder.suites.gossip.scenarios.task_races import race_log_updates
+from autograder.testkit import Cluster, Load, enforces, points
 
 NODE = "gossip/log.py:LogNode"
 

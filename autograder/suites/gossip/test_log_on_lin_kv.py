@@ -2,16 +2,9 @@
 
 from __future__ import annotations
 
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.log_faults import (
-    crash_each,
-    isolate_each,
-    lose_power_at,
-    unreliable_network,
-)
-from autograder.suites.gossip.log_outage import check_long_outage
-from autograder.suites.gossip.log_scenarios import (
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.log import (
     check_accepts_sends,
     check_availability,
     check_commit_visible,
@@ -27,8 +20,15 @@ from autograder.suites.gossip.log_scenarios import (
     run_kafka,
     start_script,
 )
-from autograder.suites.gossip.task_races import race_log_updates
-from autograder.testing import Cluster, Load, enforces, points
+from autograder.suites.gossip.scenarios.log_faults import (
+    crash_each,
+    isolate_each,
+    lose_power_at,
+    unreliable_network,
+)
+from autograder.suites.gossip.scenarios.log_outage import check_long_outage
+from autograder.suites.gossip.scenarios.task_races import race_log_updates
+from autograder.testkit import Cluster, Load, enforces, points
 
 NODE = "gossip/log_on_lin_kv.py:LogOnLinKV"
 MESSAGES = 12.0  # maximum per operation

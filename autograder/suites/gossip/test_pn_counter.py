@@ -6,10 +6,12 @@ import asyncio
 from dataclasses import replace
 
 from autograder.maelstrom.workload import Request
-from autograder.suites.gossip.anomalies import check_counter
-from autograder.suites.gossip.availability import call, check_all_succeeded
-from autograder.suites.gossip.counter_contract import CounterContract
-from autograder.suites.gossip.counter_scenarios import (
+from autograder.suites.gossip.checks.availability import call, check_all_succeeded
+from autograder.suites.gossip.checks.counter_contract import CounterContract
+from autograder.suites.gossip.explanations.causes import check_counter
+from autograder.suites.gossip.harness.nodes import drive
+from autograder.suites.gossip.harness.restarts import new_group
+from autograder.suites.gossip.scenarios.counters import (
     CALM,
     add_while_gossip_is_late,
     add_while_isolated,
@@ -18,11 +20,9 @@ from autograder.suites.gossip.counter_scenarios import (
     check_long_outage,
     run_final_reads,
 )
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.harness import drive
-from autograder.suites.gossip.restarts import new_group
-from autograder.suites.gossip.task_races import race_requests
-from autograder.testing import FAULTS, Cluster, Load, PNCounter, enforces, points
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.task_races import race_requests
+from autograder.testkit import FAULTS, Cluster, Load, PNCounter, enforces, points
 
 PROGRAM = "gossip/pn_counter.py:PNCounter"
 FAULT_LOAD = Load(

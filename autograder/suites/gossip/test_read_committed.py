@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.harness import drive, start_pair
-from autograder.suites.gossip.task_races import (
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.harness.nodes import drive, start_pair
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.task_races import (
     check_racing_transactions,
     check_write_as_sender_ends,
 )
-from autograder.suites.gossip.transaction_scenarios import (
+from autograder.suites.gossip.scenarios.transactions import (
     PARTITION,
     check_all_committed,
     check_crash_points,
@@ -23,7 +23,7 @@ from autograder.suites.gossip.transaction_scenarios import (
     run_txn,
     wait_for_value,
 )
-from autograder.testing import Cluster, Load, TxnRwRegister, enforces, points
+from autograder.testkit import Cluster, Load, TxnRwRegister, enforces, points
 
 STORE = "gossip/read_committed.py:CommittedStore"
 MODEL = "read-committed"

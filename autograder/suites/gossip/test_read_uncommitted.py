@@ -6,11 +6,11 @@ import asyncio
 from contextlib import nullcontext
 
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.harness import drive, start_pair
-from autograder.suites.gossip.task_races import check_write_as_sender_ends
-from autograder.suites.gossip.transaction_scenarios import (
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.harness.nodes import drive, start_pair
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.task_races import check_write_as_sender_ends
+from autograder.suites.gossip.scenarios.transactions import (
     DUPLICATION,
     LOSS,
     PARTITION,
@@ -27,7 +27,7 @@ from autograder.suites.gossip.transaction_scenarios import (
     run_txn,
     wait_for_value,
 )
-from autograder.testing import Cluster, Load, TxnRwRegister, enforces, points
+from autograder.testkit import Cluster, Load, TxnRwRegister, enforces, points
 
 STORE = "gossip/read_uncommitted.py:UncommittedStore"
 MODEL = "read-uncommitted"

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.task_races import check_racing_transactions
-from autograder.suites.gossip.transaction_scenarios import (
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.task_races import check_racing_transactions
+from autograder.suites.gossip.scenarios.transactions import (
     KILL,
     check_all_committed,
     check_crash_points,
@@ -17,7 +17,7 @@ from autograder.suites.gossip.transaction_scenarios import (
     check_rejected,
     run_txn,
 )
-from autograder.testing import Cluster, Load, TxnListAppend, TxnRwRegister, drive, enforces, points
+from autograder.testkit import Cluster, Load, TxnListAppend, TxnRwRegister, drive, enforces, points
 
 STORE = "gossip/transactions.py:TransactionStore"
 

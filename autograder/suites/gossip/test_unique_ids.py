@@ -10,14 +10,14 @@ from pathlib import Path
 
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.availability import call, check_all_succeeded
-from autograder.suites.gossip.generated import with_generated_scenarios
-from autograder.suites.gossip.harness import drive
-from autograder.suites.gossip.id_contract import IdContract
-from autograder.suites.gossip.restarts import new_group
-from autograder.suites.gossip.task_races import race_requests
-from autograder.testing import FAULTS, Cluster, Load, Member, UniqueIds, enforces, points
+from autograder.suites.gossip.checks.availability import call, check_all_succeeded
+from autograder.suites.gossip.checks.id_contract import IdContract
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.harness.nodes import drive
+from autograder.suites.gossip.harness.restarts import new_group
+from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.task_races import race_requests
+from autograder.testkit import FAULTS, Cluster, Load, Member, UniqueIds, enforces, points
 
 LARGE_GROUP = 50  # nodes
 INCARNATIONS = 24

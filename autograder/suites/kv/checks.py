@@ -14,12 +14,17 @@ from itertools import chain, groupby, pairwise
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.server_audit import arguments, describe_reply, describe_request, is_plain
-from autograder.suites.support.cancellation import CANCELED
-from autograder.suites.support.requests import MISMATCH, MISSING
-from autograder.suites.support.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL
-from autograder.suites.support.wire import Body, Call, Mistake, Wire, is_pending
-from autograder.testing import Kind, Requirement
+from autograder.suites.kv.explanations.wrong_replies import (
+    arguments,
+    describe_reply,
+    describe_request,
+    is_plain,
+)
+from autograder.suites.support.clerks.cancellation import CANCELED
+from autograder.suites.support.clerks.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL
+from autograder.suites.support.explanations.wire import Body, Call, Mistake, Wire, is_pending
+from autograder.suites.support.operations.requests import MISMATCH, MISSING
+from autograder.testkit import Kind, Requirement
 from labs.node import CallTimeout, RPCError
 
 _MAX_FATES = 3  # groups of attempts that a message describes

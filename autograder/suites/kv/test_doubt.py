@@ -8,9 +8,8 @@ from itertools import product
 from random import Random
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.attempts import Attempt
-from autograder.suites.kv.generated import overlap_calls
-from autograder.suites.kv.harness import (
+from autograder.suites.kv.harness.attempts import Attempt
+from autograder.suites.kv.harness.store import (
     CALLER,
     CLERK,
     RECOVERY_LIMIT,
@@ -18,11 +17,12 @@ from autograder.suites.kv.harness import (
     Store,
     start_clerks,
 )
-from autograder.suites.support.cancellation import CANCELABLE, call_and_cancel
-from autograder.suites.support.fake_store import FakeStore
+from autograder.suites.kv.scenarios.generated import overlap_calls
+from autograder.suites.support.clerks.cancellation import CANCELABLE, call_and_cancel
+from autograder.suites.support.clerks.versioned_clerk import MAX_RETRY_INTERVAL, Clerk, Result
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Clerk, Result
-from autograder.testing import (
+from autograder.suites.support.stores.fake_store import FakeStore
+from autograder.testkit import (
     Cluster,
     First,
     Message,

@@ -8,17 +8,17 @@ from typing import Any
 from msgspec import Raw
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import RECOVERY_LIMIT, Store, start, start_server
-from autograder.suites.support.pauses import pause_points
-from autograder.suites.support.provoked import invalid_requests
-from autograder.suites.support.stalls import end_after_stall
-from autograder.suites.support.versioned_clerk import (
+from autograder.suites.kv.harness.store import RECOVERY_LIMIT, Store, start, start_server
+from autograder.suites.support.clerks.versioned_clerk import (
     OPERATION_TIMEOUT,
     Clerk,
     Result,
     random_updates,
 )
-from autograder.testing import Cluster, First, Message, enforces, points, rules, within
+from autograder.suites.support.explanations.provoked import invalid_requests
+from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.suites.support.scenarios.pauses import pause_points
+from autograder.testkit import Cluster, First, Message, enforces, points, rules, within
 from labs.node import MalformedRequest, NotSupported, PreconditionFailed, RPCError
 
 MALFORMED: tuple[dict[str, Any], ...] = (

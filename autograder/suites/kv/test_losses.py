@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import OUTAGE, RECOVERY_LIMIT, RETRIED, start_clerks
+from autograder.suites.kv.harness.store import OUTAGE, RECOVERY_LIMIT, RETRIED, start_clerks
+from autograder.suites.support.clerks.versioned_clerk import MAX_RETRY_INTERVAL, Result
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Result
-from autograder.testing import Cluster, First, enforces, is_reply, is_request, points, within
+from autograder.testkit import Cluster, First, enforces, is_reply, is_request, points, within
 
 MANY = 200
 VERY_MANY = 1_100  # enough retries to exceed the recursion limit or overflow a doubling timeout

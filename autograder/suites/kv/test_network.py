@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from random import Random
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import (
+from autograder.suites.kv.harness.store import (
     RECOVERY_LIMIT,
     RETRIED,
     STALE,
@@ -15,9 +15,13 @@ from autograder.suites.kv.harness import (
     start_clerks,
     start_server,
 )
-from autograder.suites.support.stalls import end_after_stall
-from autograder.suites.support.versioned_clerk import OPERATION_TIMEOUT, Result, random_updates
-from autograder.testing import (
+from autograder.suites.support.clerks.versioned_clerk import (
+    OPERATION_TIMEOUT,
+    Result,
+    random_updates,
+)
+from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.testkit import (
     Cluster,
     First,
     Message,

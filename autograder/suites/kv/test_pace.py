@@ -8,9 +8,9 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, STALE, start
-from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import Cluster, enforces, points, rules, within
+from autograder.suites.kv.harness.store import RECOVERY_LIMIT, RETRIED, STALE, start
+from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
+from autograder.testkit import Cluster, enforces, points, rules, within
 
 _COUNTED = 40  # gets and puts whose requests are counted
 MIN_RATE = 200  # operations per second for one clerk without losses; each takes about 0.7 ms

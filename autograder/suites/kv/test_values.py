@@ -6,7 +6,7 @@ import asyncio
 from functools import partial
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import (
+from autograder.suites.kv.harness.store import (
     RECOVERY_LIMIT,
     RETRIED,
     TIDY,
@@ -14,13 +14,13 @@ from autograder.suites.kv.harness import (
     start_clerks,
     start_server,
 )
-from autograder.suites.support import races
-from autograder.suites.support.leaks import check_no_leak, long_string
+from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
 from autograder.suites.support.marks import needs_processes, needs_virtual_time
-from autograder.suites.support.scripts import log_step
-from autograder.suites.support.store_models import TEXTS
-from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import Cluster, First, enforces, is_request, points
+from autograder.suites.support.scenarios import races
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.suites.support.stores.leaks import check_no_leak, long_string
+from autograder.suites.support.stores.store_models import TEXTS
+from autograder.testkit import Cluster, First, enforces, is_request, points
 
 SIMILAR_KEYS = (
     *("key", "Key", "key ", " key", "key1", "key10", "1key", "key:1", "ke"),

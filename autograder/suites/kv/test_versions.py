@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.kv.generated import walk_server
-from autograder.suites.kv.harness import start, start_server
-from autograder.suites.support import races
-from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import GAPS, Cluster, cases, enforces, points
+from autograder.suites.kv.harness.store import start, start_server
+from autograder.suites.kv.scenarios.generated import walk_server
+from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
+from autograder.suites.support.scenarios import races
+from autograder.testkit import GAPS, Cluster, cases, enforces, points
 
 _POLLS = 35  # gets after which a clerk might cache a key
 

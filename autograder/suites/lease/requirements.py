@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from autograder.testing import Kind, Requirement, Rule
+from autograder.testkit import Kind, Requirement, Rule
 
 DURATION = Rule("lease", "Duration", 1, guarantee="the lease's duration")
 EXPIRY = Rule("lease", "Expiry", 2)

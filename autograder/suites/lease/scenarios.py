@@ -5,9 +5,9 @@ from __future__ import annotations
 from random import Random
 
 from autograder.suites.lease import requirements as req
-from autograder.suites.lease.harness import Holders
-from autograder.suites.lock.critical_sections import Client
-from autograder.suites.lock.schedule import Schedule
+from autograder.suites.lease.harness.holders import Holders
+from autograder.suites.lock.harness import Client
+from autograder.suites.lock.scenarios.schedule import Schedule
 
 
 class LeaseSchedule(Schedule):

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
-from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
-from autograder.suites.support.fake_store import ThrottlingStore
-from autograder.testing import Cluster, First, enforces, points
+from autograder.suites.lease.harness.holders import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
+from autograder.suites.lock.harness import PROGRESS_LIMIT
+from autograder.suites.support.stores.fake_store import ThrottlingStore
+from autograder.testkit import Cluster, First, enforces, points
 
 DAY = 86_400.0  # seconds
 SHORT_LEASE = 2.0  # seconds

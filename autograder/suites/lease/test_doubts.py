@@ -6,12 +6,12 @@ import asyncio
 from functools import partial
 from typing import NamedTuple
 
-from autograder.suites.lease.harness import REPLIES, SECONDS, STORE_LATENCY, Holders, start
-from autograder.suites.lease.schedule import LeaseSchedule
-from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, Client
-from autograder.suites.lock.polling import skip_polling
-from autograder.suites.lock.sweeps import sweep_canceled_races, sweep_pauses
-from autograder.suites.support.fake_store import (
+from autograder.suites.lease.harness.holders import REPLIES, SECONDS, STORE_LATENCY, Holders, start
+from autograder.suites.lease.scenarios import LeaseSchedule
+from autograder.suites.lock.harness import PROGRESS_LIMIT, Client
+from autograder.suites.lock.scenarios.polling import skip_polling
+from autograder.suites.lock.scenarios.sweeps import sweep_canceled_races, sweep_pauses
+from autograder.suites.support.stores.fake_store import (
     HandledRequest,
     ReplyMode,
     ThrottlingStore,
@@ -19,7 +19,7 @@ from autograder.suites.support.fake_store import (
     late_maybe_for,
     unreliable,
 )
-from autograder.testing import Cluster, cases, enforces, points, rules, within
+from autograder.testkit import Cluster, cases, enforces, points, rules, within
 
 MANY_HOLDS = 515  # of two versions each; Python 3.15 can compare up to 1,024 with `is`
 

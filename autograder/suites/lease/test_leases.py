@@ -7,18 +7,29 @@ from contextlib import suppress
 from functools import partial
 
 from autograder.suites.lease import requirements as req
-from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, Holders, start
-from autograder.suites.lease.schedule import LeaseSchedule
-from autograder.suites.lock.critical_sections import NAMES, PROGRESS_LIMIT
-from autograder.suites.lock.polling import (
+from autograder.suites.lease.harness.holders import (
+    EXPIRY_LIMIT,
+    SECONDS,
+    STORE_LATENCY,
+    Holders,
+    start,
+)
+from autograder.suites.lease.scenarios import LeaseSchedule
+from autograder.suites.lock.harness import NAMES, PROGRESS_LIMIT
+from autograder.suites.lock.scenarios.polling import (
     check_rate_after_maybe,
     check_rate_after_races,
     skip_polling,
 )
-from autograder.suites.lock.sweeps import sweep_cancellations
-from autograder.suites.support.fake_store import FakeStore, ThrottlingStore, all_late, no_faults
+from autograder.suites.lock.scenarios.sweeps import sweep_cancellations
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.testing import Cluster, First, Message, cases, enforces, is_reply, points
+from autograder.suites.support.stores.fake_store import (
+    FakeStore,
+    ThrottlingStore,
+    all_late,
+    no_faults,
+)
+from autograder.testkit import Cluster, First, Message, cases, enforces, is_reply, points
 
 FAR_DELAY = 10.0  # seconds for which a waiter misses its polls
 RENEWAL_DELAYS = {

@@ -6,13 +6,13 @@ import asyncio
 from functools import partial
 
 from autograder.suites.lease import requirements as req
-from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
-from autograder.suites.lease.schedule import LeaseSchedule
-from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
-from autograder.suites.lock.sweeps import sweep_pauses
-from autograder.suites.support.fake_store import Policy, ReplyMode, ThrottlingStore
+from autograder.suites.lease.harness.holders import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
+from autograder.suites.lease.scenarios import LeaseSchedule
+from autograder.suites.lock.harness import PROGRESS_LIMIT
+from autograder.suites.lock.scenarios.sweeps import sweep_pauses
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.testing import Cluster, enforces, points
+from autograder.suites.support.stores.fake_store import Policy, ReplyMode, ThrottlingStore
+from autograder.testkit import Cluster, enforces, points
 
 SLOW = 0.4  # seconds per reply from a slow store
 SLOWER = 1.5

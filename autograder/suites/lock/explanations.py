@@ -13,9 +13,16 @@ from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.lock.requirements import NO_DEFINITE_ERROR
-from autograder.suites.support.last_requests import brief, describe_requests
-from autograder.suites.support.wire import Body, Call, Mistake, Wire, cites, evidence_of
-from autograder.testing import Requirement
+from autograder.suites.support.explanations.last_requests import brief, describe_requests
+from autograder.suites.support.explanations.wire import (
+    Body,
+    Call,
+    Mistake,
+    Wire,
+    cites,
+    evidence_of,
+)
+from autograder.testkit import Requirement
 
 CANCELED = "canceled"  # the applications' result for a call that the test has canceled
 _SETTLED = 2_000_000  # microseconds in which a client should have acted on a reply

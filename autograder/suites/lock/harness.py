@@ -8,21 +8,26 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from contextlib import suppress
-from pathlib import Path
 from typing import Any, NamedTuple
 
-from autograder.catalog import SUITES
+from autograder.base.catalog import SUITES
+from autograder.base.error_codes import error_name
 from autograder.checkers import Lock, Operation
 from autograder.checkers.history import short
-from autograder.error_codes import error_name
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.causes import CANCELED, Causes, describe
+from autograder.suites.lock.explanations import CANCELED, Causes, describe
 from autograder.suites.lock.requirements import PROGRESS_LIMIT as PROGRESS_LIMIT
 from autograder.suites.lock.requirements import REPLIES
-from autograder.suites.support.fake_store import SPIN, FakeStore, HandledRequest, ReplyMode
-from autograder.suites.support.traffic import Traffic
-from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
-from autograder.testing import (
+from autograder.suites.support.explanations.wire import (
+    Mistake,
+    Wire,
+    cites,
+    evidence_of,
+    explain_failures,
+)
+from autograder.suites.support.operations.traffic import Traffic
+from autograder.suites.support.stores.fake_store import SPIN, FakeStore, HandledRequest, ReplyMode
+from autograder.testkit import (
     Cluster,
     Member,
     Requirement,
@@ -33,7 +38,7 @@ from autograder.testing import (
 )
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError
 
-APPS = Path(__file__).parent / "apps"
+APPS = SUITES / "lock" / "apps"
 LOCKS = f"{APPS / 'locks.py'}:Locks"
 CLERK = f"{SUITES}/support/apps/store_clerk.py:StoreClerk"
 _RESENDING_CLERK = f"{SUITES}/support/apps/store_clerk.py:ResendingClerk"

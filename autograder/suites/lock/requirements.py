@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
-from autograder.failure import INVARIANTS
-from autograder.testing import Kind, Requirement, Rule
+from autograder.base.failure import INVARIANTS
+from autograder.testkit import Kind, Requirement, Rule
 
 PROGRESS_LIMIT = 5.0  # seconds to acquire a free lock or to release a held one
 REPLIES = 30  # replies of a slow store by which a deadline is extended

@@ -7,19 +7,24 @@ from functools import partial
 from itertools import product
 
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, CriticalSections, start
-from autograder.suites.lock.polling import skip_polling
-from autograder.suites.lock.schedule import LockSchedule, Schedule
-from autograder.suites.lock.sweeps import (
+from autograder.suites.lock.harness import PROGRESS_LIMIT, CriticalSections, start
+from autograder.suites.lock.scenarios.polling import skip_polling
+from autograder.suites.lock.scenarios.schedule import LockSchedule, Schedule
+from autograder.suites.lock.scenarios.sweeps import (
     sweep,
     sweep_canceled_races,
     sweep_cancellations,
     sweep_pauses,
     sweep_timeouts,
 )
-from autograder.suites.support.fake_store import ThrottlingStore, all_late, always_maybe, no_faults
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.testing import Cluster, enforces, points, rules, within
+from autograder.suites.support.stores.fake_store import (
+    ThrottlingStore,
+    all_late,
+    always_maybe,
+    no_faults,
+)
+from autograder.testkit import Cluster, enforces, points, rules, within
 
 LONG_HOLD = 30.0  # seconds
 LATENCY = 0.03  # seconds per reply during the long hold

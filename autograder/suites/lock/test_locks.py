@@ -7,9 +7,9 @@ from contextlib import suppress
 
 from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.critical_sections import NAMES, Client, CriticalSections, start
-from autograder.suites.support.fake_store import FakeStore, ThrottlingStore
-from autograder.testing import Cluster, enforces, points, within
+from autograder.suites.lock.harness import NAMES, Client, CriticalSections, start
+from autograder.suites.support.stores.fake_store import FakeStore, ThrottlingStore
+from autograder.testkit import Cluster, enforces, points, within
 
 HOLDERS = 350
 AWAITED = NAMES[-70:]  # locks for which one client waits at the same time

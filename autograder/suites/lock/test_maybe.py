@@ -6,10 +6,11 @@ import asyncio
 from functools import partial
 
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, start
-from autograder.suites.lock.schedule import LockSchedule
-from autograder.suites.lock.sweeps import lose_races, sweep_pauses
-from autograder.suites.support.fake_store import (
+from autograder.suites.lock.harness import PROGRESS_LIMIT, start
+from autograder.suites.lock.scenarios.schedule import LockSchedule
+from autograder.suites.lock.scenarios.sweeps import lose_races, sweep_pauses
+from autograder.suites.support.scenarios.scripts import script
+from autograder.suites.support.stores.fake_store import (
     ReplyMode,
     ThrottlingStore,
     always_maybe,
@@ -17,8 +18,7 @@ from autograder.suites.support.fake_store import (
     no_faults,
     unreliable,
 )
-from autograder.suites.support.scripts import script
-from autograder.testing import Cluster, cases, enforces, points, rules
+from autograder.testkit import Cluster, cases, enforces, points, rules
 
 MANY_HOLDS = 540  # of two versions each; Python 3.15 can compare up to 1,024 with `is`
 RACE_OUTCOMES = {"rejected puts raise PreconditionFailed": False, "puts raise Maybe": True}

@@ -6,11 +6,11 @@ import asyncio
 from collections.abc import Sequence
 
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, Client, CriticalSections, start
-from autograder.suites.lock.polling import check_rate_after_maybe, check_rate_after_races
-from autograder.suites.lock.schedule import LockSchedule
-from autograder.suites.support.fake_store import FakeStore, ThrottlingStore, all_late
-from autograder.testing import Cluster, enforces, points
+from autograder.suites.lock.harness import PROGRESS_LIMIT, Client, CriticalSections, start
+from autograder.suites.lock.scenarios.polling import check_rate_after_maybe, check_rate_after_races
+from autograder.suites.lock.scenarios.schedule import LockSchedule
+from autograder.suites.support.stores.fake_store import FakeStore, ThrottlingStore, all_late
+from autograder.testkit import Cluster, enforces, points
 
 SECONDS = 2.0
 MIN_RATE = 5  # acquisitions per second by ten clients together; each holds the lock for 10 ms

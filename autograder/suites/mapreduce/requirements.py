@@ -4,8 +4,8 @@ A safety requirement is one whose violation a run shows directly. Any other mist
 only when it explains such a violation; see `diagnosis/causes.py`.
 """
 
-from autograder.failure import INVARIANTS
-from autograder.testing import Kind, Requirement, Rule
+from autograder.base.failure import INVARIANTS
+from autograder.testkit import Kind, Requirement, Rule
 
 TASKS = Rule("mapreduce", "Tasks", 1)
 FILES = Rule("mapreduce", "Files", 2)

@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.inputs import many_words, texts
-from autograder.suites.mapreduce.invariants import check_exit_is_obeyed
-from autograder.suites.mapreduce.job import END_LIMIT, Job
-from autograder.suites.mapreduce.recovery import (
+from autograder.suites.mapreduce.checks.invariants import check_exit_is_obeyed
+from autograder.suites.mapreduce.harness.inputs import many_words, texts
+from autograder.suites.mapreduce.harness.job import END_LIMIT, Job
+from autograder.suites.mapreduce.harness.workers import HANDOVER
+from autograder.suites.mapreduce.scenarios.recovery import (
     join,
     kill,
     kill_newcomer,
@@ -16,9 +17,8 @@ from autograder.suites.mapreduce.recovery import (
     scenarios,
     start_job,
 )
-from autograder.suites.mapreduce.workers import HANDOVER
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testing import Cluster, enforces, points
+from autograder.testkit import Cluster, enforces, points
 
 JOIN_INTERVAL = 4.0  # seconds between workers that join a completed job
 _SLOW_REDUCE = END_LIMIT + 5  # seconds, so that a coordinator cannot wait for another attempt

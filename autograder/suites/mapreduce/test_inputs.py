@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from autograder.suites.mapreduce import generated
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.generated import Shape, run_generated_jobs
-from autograder.suites.mapreduce.inputs import (
+from autograder.suites.mapreduce.checks.output import check_sorted
+from autograder.suites.mapreduce.harness.inputs import (
     expected_pairs_output,
     expected_records_output,
     record_lines,
@@ -13,11 +12,12 @@ from autograder.suites.mapreduce.inputs import (
     to_json,
     tricky_pairs,
 )
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.output import check_sorted
-from autograder.suites.mapreduce.workers import APPS, HANDOVER, make_app
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.workers import APPS, HANDOVER, make_app
+from autograder.suites.mapreduce.scenarios import generated
+from autograder.suites.mapreduce.scenarios.generated import Shape, run_generated_jobs
 from autograder.suites.support.marks import needs_processes
-from autograder.testing import Cluster, enforces, optional, points
+from autograder.testkit import Cluster, enforces, optional, points
 
 MANY_INPUTS = 300
 PER_TASK = 2 * HANDOVER  # seconds for each task: a worker may rest before and after it

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from autograder.suites.mapreduce import map_phase
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.inputs import WORDS, texts, word_pairs
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.output import check_sorted
+from autograder.suites.mapreduce.checks.output import check_sorted
+from autograder.suites.mapreduce.harness.inputs import WORDS, texts, word_pairs
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.scenarios import map_phase
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testing import Cluster, enforces, points
+from autograder.testkit import Cluster, enforces, points
 
 
 @points(4)

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.mapreduce import sweeps
-from autograder.suites.mapreduce.faults import CHANGING, RENAMING, WRITING, tear_outputs
-from autograder.suites.mapreduce.generated import Shape, large, run_generated_jobs
-from autograder.suites.mapreduce.inputs import expected_pairs_output, texts, to_json
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.recovery import (
+from autograder.suites.mapreduce.harness.faults import CHANGING, RENAMING, WRITING, tear_outputs
+from autograder.suites.mapreduce.harness.inputs import expected_pairs_output, texts, to_json
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.workers import make_app
+from autograder.suites.mapreduce.scenarios import sweeps
+from autograder.suites.mapreduce.scenarios.generated import Shape, large, run_generated_jobs
+from autograder.suites.mapreduce.scenarios.recovery import (
     OVERDUE,
     finish,
     join,
@@ -18,10 +19,9 @@ from autograder.suites.mapreduce.recovery import (
     scenarios,
     start_small_job,
 )
-from autograder.suites.mapreduce.workers import make_app
 from autograder.suites.support.marks import needs_crash_points
-from autograder.suites.support.scripts import log_step
-from autograder.testing import DIE, Cluster, cases, enforces, points, tear
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.testkit import DIE, Cluster, cases, enforces, points, tear
 
 _RESTART_POINTS = {
     "killed at its second file operation": (CHANGING, 2),

@@ -7,10 +7,15 @@ from collections.abc import Sequence
 from random import Random
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce import sweeps
-from autograder.suites.mapreduce.inputs import many_words, texts
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.recovery import (
+from autograder.suites.mapreduce.harness.inputs import many_words, texts
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.workers import (
+    BEFORE_TIMEOUT,
+    GIVE_UP_LIMIT,
+    REASSIGN_LIMIT,
+)
+from autograder.suites.mapreduce.scenarios import sweeps
+from autograder.suites.mapreduce.scenarios.recovery import (
     check_take_over,
     finish,
     join,
@@ -18,10 +23,9 @@ from autograder.suites.mapreduce.recovery import (
     scenarios,
     start_small_job,
 )
-from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT, GIVE_UP_LIMIT, REASSIGN_LIMIT
 from autograder.suites.support.marks import needs_crash_points
-from autograder.suites.support.scripts import log_step
-from autograder.testing import Cluster, First, Message, enforces, is_request, points, rules
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.testkit import Cluster, First, Message, enforces, is_request, points, rules
 
 OUTAGE = 7.0  # seconds; a worker may give up only after fifteen
 MANY_INPUTS = 110  # about one message is lost per input

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.call_log import check_no_repeats, first_end, max_concurrency
-from autograder.suites.mapreduce.diagnosis.data import wrong_name
-from autograder.suites.mapreduce.inputs import many_words, texts
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.workers import HANDOVER
-from autograder.testing import Cluster, enforces, points
+from autograder.suites.mapreduce.explanations.data import wrong_name
+from autograder.suites.mapreduce.harness.call_log import (
+    check_no_repeats,
+    first_end,
+    max_concurrency,
+)
+from autograder.suites.mapreduce.harness.inputs import many_words, texts
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.workers import HANDOVER
+from autograder.testkit import Cluster, enforces, points
 
 _LONG_TASK = HANDOVER + 1  # seconds, so that every idle worker receives a task in the meantime
 _LONG_FIRST_TASKS = {"map #1": _LONG_TASK, "reduce #1": _LONG_TASK}

@@ -6,14 +6,20 @@ import asyncio
 import math
 from itertools import count
 
-from autograder.checkers.labels import join_names
+from autograder.base.wording import join_names
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce import sweeps
-from autograder.suites.mapreduce.call_log import check_no_repeats
-from autograder.suites.mapreduce.faults import RENAMING
-from autograder.suites.mapreduce.inputs import many_words, texts
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.recovery import (
+from autograder.suites.mapreduce.harness.call_log import check_no_repeats
+from autograder.suites.mapreduce.harness.faults import RENAMING
+from autograder.suites.mapreduce.harness.inputs import many_words, texts
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.workers import (
+    BEFORE_TIMEOUT,
+    GIVE_UP_LIMIT,
+    REASSIGN_LIMIT,
+    TASK_TIMEOUT,
+)
+from autograder.suites.mapreduce.scenarios import sweeps
+from autograder.suites.mapreduce.scenarios.recovery import (
     MARGIN,
     OVERDUE,
     check_take_over,
@@ -23,14 +29,8 @@ from autograder.suites.mapreduce.recovery import (
     scenarios,
     start_small_job,
 )
-from autograder.suites.mapreduce.workers import (
-    BEFORE_TIMEOUT,
-    GIVE_UP_LIMIT,
-    REASSIGN_LIMIT,
-    TASK_TIMEOUT,
-)
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testing import GO, Cluster, First, Member, enforces, points
+from autograder.testkit import GO, Cluster, First, Member, enforces, points
 
 SLOW_MAP = 127.0  # seconds
 BRIEF_OUTAGE = 5.0  # seconds; a worker may give up only after fifteen

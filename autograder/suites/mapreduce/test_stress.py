@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.mapreduce.faults import RandomCrashes
-from autograder.suites.mapreduce.inputs import few_words
-from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.harness.faults import RandomCrashes
+from autograder.suites.mapreduce.harness.inputs import few_words
+from autograder.suites.mapreduce.harness.job import Job
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testing import Cluster, enforces, points, rules
+from autograder.testkit import Cluster, enforces, points, rules
 
 MAX_EXTRA_DELAY = 10.0  # seconds, added to about a third of the calls
 EXIT_GRACE = 120.0  # seconds; an exit that is merely late costs points only in `test_end.py`

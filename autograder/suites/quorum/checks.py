@@ -14,9 +14,16 @@ from typing import NamedTuple
 
 from autograder.checkers.history import short
 from autograder.suites.quorum import requirements as req
-from autograder.suites.quorum.fakes import ZERO, Entry, Store, Timestamp, reply_in, request_in
-from autograder.suites.support.pending import operation_name
-from autograder.testing import Cluster, Message, Requirement, Session, Violation, rules
+from autograder.suites.quorum.harness.fakes import (
+    ZERO,
+    Entry,
+    Store,
+    Timestamp,
+    reply_in,
+    request_in,
+)
+from autograder.suites.support.operations.pending import operation_name
+from autograder.testkit import Cluster, Message, Requirement, Session, Violation, rules
 
 QUORUMS, WRITE_BACK, TIMESTAMPS = 3, 4, 5  # the handout's rules
 _NOTABLE_DELAY = 0.02  # seconds

@@ -7,8 +7,8 @@ from collections.abc import Collection
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.quorum import requirements as req
-from autograder.suites.quorum.fakes import EMPTY, Entry, Query, Store, reply_in, request_in
-from autograder.testing import Cluster, Kind, NodeFault, Violation
+from autograder.suites.quorum.harness.fakes import EMPTY, Entry, Query, Store, reply_in, request_in
+from autograder.testkit import Cluster, Kind, NodeFault, Violation
 
 _SILENCE = 1_000_000  # microseconds; far more than a replica may take
 

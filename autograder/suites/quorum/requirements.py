@@ -3,7 +3,7 @@
 The handout's invariants restate rules 1, 3, 4, 5 and 8, so the checks cite those rules.
 """
 
-from autograder.testing import Kind, Requirement, Rule
+from autograder.testkit import Kind, Requirement, Rule
 
 REPLICAS = Rule("quorum", "Replicas", 1)
 STRINGS = Rule("quorum", "Strings", 2)

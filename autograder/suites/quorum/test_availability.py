@@ -6,15 +6,8 @@ import asyncio
 from bisect import bisect_left
 
 from autograder.suites.quorum import requirements as req
-from autograder.suites.quorum.conditions import (
-    HISTORIES,
-    Case,
-    add_shared_clerk,
-    cancel_put_and_get,
-    new_case,
-)
-from autograder.suites.quorum.fakes import EMPTY, Entry
-from autograder.suites.quorum.harness import (
+from autograder.suites.quorum.harness.fakes import EMPTY, Entry
+from autograder.suites.quorum.harness.store import (
     CANCEL_AFTER,
     FAST,
     MAX_REQUEST_RATE,
@@ -30,8 +23,15 @@ from autograder.suites.quorum.harness import (
     start,
     start_clerks,
 )
-from autograder.suites.support.rates import first_gap
-from autograder.testing import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
+from autograder.suites.quorum.scenarios.conditions import (
+    HISTORIES,
+    Case,
+    add_shared_clerk,
+    cancel_put_and_get,
+    new_case,
+)
+from autograder.suites.support.operations.rates import first_gap
+from autograder.testkit import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
 
 OUTAGE = 20.0  # seconds
 PAUSE = 300.0  # further seconds of an outage, which pass while the client is paused

@@ -11,16 +11,16 @@ from random import Random
 from typing import NamedTuple
 
 from autograder.suites.quorum import requirements as req
-from autograder.suites.quorum.fakes import EMPTY, Entry
-from autograder.suites.quorum.harness import (
+from autograder.suites.quorum.harness.fakes import EMPTY, Entry
+from autograder.suites.quorum.harness.store import (
     LONG_VALUE,
     UNUSUAL_STRINGS,
     check_final_values,
     run_during,
     start,
 )
-from autograder.suites.quorum.scripted import PAIRS, Replica, start_replica
-from autograder.testing import (
+from autograder.suites.quorum.scenarios.replica import PAIRS, Replica, start_replica
+from autograder.testkit import (
     Cluster,
     Member,
     Message,

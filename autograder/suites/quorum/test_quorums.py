@@ -5,7 +5,8 @@ from __future__ import annotations
 import asyncio
 from itertools import combinations
 
-from autograder.suites.quorum.harness import (
+from autograder.suites.quorum.checks import only
+from autograder.suites.quorum.harness.store import (
     FAST,
     LONG_VALUE,
     RECOVERY_LIMIT,
@@ -15,8 +16,7 @@ from autograder.suites.quorum.harness import (
     sizes,
     start_clerks,
 )
-from autograder.suites.quorum.monitor import only
-from autograder.testing import Cluster, cases, enforces, points, rules, variants
+from autograder.testkit import Cluster, cases, enforces, points, rules, variants
 
 PUT, GET = ("put", "x", "b"), ("get", "x")
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.quorum.fakes import EMPTY, Entry
-from autograder.suites.quorum.harness import LONG_VALUE, UNUSUAL_STRINGS
-from autograder.suites.quorum.scripted import PAIRS, start_replica
-from autograder.testing import GAPS, Cluster, cases, enforces, points
+from autograder.suites.quorum.harness.fakes import EMPTY, Entry
+from autograder.suites.quorum.harness.store import LONG_VALUE, UNUSUAL_STRINGS
+from autograder.suites.quorum.scenarios.replica import PAIRS, start_replica
+from autograder.testkit import GAPS, Cluster, cases, enforces, points
 
 
 @points(3)

@@ -5,11 +5,19 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from autograder.suites.quorum.conditions import Spread, add_shared_clerk, run_cases
-from autograder.suites.quorum.fakes import Entry
-from autograder.suites.quorum.harness import FAST, Clerk, Pending, Sizes, Store, sizes, start_clerks
-from autograder.suites.quorum.monitor import WRITE_BACK, only
-from autograder.testing import Cluster, cases, enforces, points, rules, variants
+from autograder.suites.quorum.checks import WRITE_BACK, only
+from autograder.suites.quorum.harness.fakes import Entry
+from autograder.suites.quorum.harness.store import (
+    FAST,
+    Clerk,
+    Pending,
+    Sizes,
+    Store,
+    sizes,
+    start_clerks,
+)
+from autograder.suites.quorum.scenarios.conditions import Spread, add_shared_clerk, run_cases
+from autograder.testkit import Cluster, cases, enforces, points, rules, variants
 
 RESTORED = "w"  # the key whose new value has been put before
 

@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from itertools import combinations
 
-from autograder.suites.quorum.conditions import DAY, OWN, Spread, add_shared_clerk, run_cases
-from autograder.suites.quorum.fakes import Entry
-from autograder.suites.quorum.harness import (
+from autograder.suites.quorum.checks import TIMESTAMPS
+from autograder.suites.quorum.harness.fakes import Entry
+from autograder.suites.quorum.harness.store import (
     CANCEL_AFTER,
     FAST,
     STALL,
@@ -18,8 +18,14 @@ from autograder.suites.quorum.harness import (
     sizes,
     start_clerks,
 )
-from autograder.suites.quorum.monitor import TIMESTAMPS
-from autograder.testing import Cluster, cases, enforces, points, rules, variants
+from autograder.suites.quorum.scenarios.conditions import (
+    DAY,
+    OWN,
+    Spread,
+    add_shared_clerk,
+    run_cases,
+)
+from autograder.testkit import Cluster, cases, enforces, points, rules, variants
 
 SIZES = sizes((3, 2, 2), (4, 3, 2), (4, 2, 3))
 SPREADS: dict[str, Callable[[Sizes], Spread]] = {

@@ -4,8 +4,8 @@ A rule of the paper's Figure 2 cites the invariant that it protects, if the mist
 after a restart or a snapshot cites that invariant too, unless it can tell that this event did the harm.
 """
 
-from autograder.failure import INVARIANTS
-from autograder.testing import Kind, Requirement, Rule
+from autograder.base.failure import INVARIANTS
+from autograder.testkit import Kind, Requirement, Rule
 
 ELECTIONS = Rule("raft", "Elections", 1)
 HEARTBEATS = Rule("raft", "Heartbeats", 2)

@@ -5,9 +5,9 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.group import INVARIANTS, REQUEST_TYPES, start
-from autograder.suites.raft.timing import LOSSY_ELECTION_LIMIT
-from autograder.testing import Cluster, enforces, points, rules
+from autograder.suites.raft.harness.group import INVARIANTS, REQUEST_TYPES, start
+from autograder.suites.raft.harness.timing import LOSSY_ELECTION_LIMIT
+from autograder.testkit import Cluster, enforces, points, rules
 
 _MAX_REQUESTS = 42  # requests that eleven commands would take one by one in a group of three
 _LARGE_COMMAND = 5_000  # bytes

@@ -5,32 +5,38 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from autograder.suites.raft import (
-    crash_scenarios,
-    follower_scenarios,
-    full_disk_scenarios,
-    leader_scenarios,
-    role_scenarios,
-    term_scenarios,
-    vote_scenarios,
-)
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.all_scenarios import CHECKS
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.group import INVARIANTS
-from autograder.suites.raft.harness import Harness, start
-from autograder.suites.raft.scripted_peers import agree, attempt, silence
-from autograder.suites.raft.starting_states import RESTARTED, Scenario, State, scenarios
-from autograder.suites.raft.timing import REACTION_TIME
-from autograder.suites.raft.vote_scenarios import must_refuse
-from autograder.suites.raft.wire import AppendEntries, Entry, RequestVote, Vote, describe_entry
-from autograder.testing import Cluster, Member, cases, enforces, points, variants
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.group import INVARIANTS
+from autograder.suites.raft.harness.one_server import Harness, start
+from autograder.suites.raft.harness.scripted_peers import agree, attempt, silence
+from autograder.suites.raft.harness.timing import REACTION_TIME
+from autograder.suites.raft.harness.wire import (
+    AppendEntries,
+    Entry,
+    RequestVote,
+    Vote,
+    describe_entry,
+)
+from autograder.suites.raft.scenarios import (
+    crash_points,
+    follower_rules,
+    full_disk,
+    leader_rules,
+    role_changes,
+    term_rules,
+    vote_rules,
+)
+from autograder.suites.raft.scenarios.starting_states import RESTARTED, Scenario, State, scenarios
+from autograder.suites.raft.scenarios.table import CHECKS
+from autograder.suites.raft.scenarios.vote_rules import must_refuse
+from autograder.testkit import Cluster, Member, cases, enforces, points, variants
 
 A, _B, _X, _Y = (Entry(100, letter) for letter in "abxy")
 Crash = Callable[[Member], Awaitable[None]]
-_INTERRUPTED: term_scenarios.Requests = {
-    "RequestVote": term_scenarios.ELECTION_REQUESTS["RequestVote"],
-    **term_scenarios.LOG_REQUESTS,
+_INTERRUPTED: term_rules.Requests = {
+    "RequestVote": term_rules.ELECTION_REQUESTS["RequestVote"],
+    **term_rules.LOG_REQUESTS,
     "AppendEntries with a conflict": lambda log, term: AppendEntries(
         term, "n3", *log.at(log.commit), (Entry(term, "x"), Entry(term, "y")), log.commit
     ),
@@ -72,10 +78,10 @@ async def test_vote_survives(cluster: Cluster) -> None:
     await harness.restart()
     await harness.extend("a")
     for restart in cases(cluster, {"with a restart between the votes": Harness.restart}):
-        await vote_scenarios.vote_in_a_known_term(harness, restart)
+        await vote_rules.vote_in_a_known_term(harness, restart)
     # The next leader lacks that entry, so a server that does not save its log yet can follow it too.
     harness.log = Peer()
-    await term_scenarios.later_term_in_a_reply(harness, AppendEntries, restart=True)
+    await term_rules.later_term_in_a_reply(harness, AppendEntries, restart=True)
 
 
 @points(3)
@@ -100,7 +106,7 @@ async def test_log_survives(cluster: Cluster) -> None:
     await must_refuse(harness, 250, (4, 100))
     await harness.must_accept("n2", 300, after=(3, 200), commit=3)
     await harness.must_apply("a", "b", "c")
-    await follower_scenarios.odd_commands(harness, Harness.restart)
+    await follower_rules.odd_commands(harness, Harness.restart)
 
 
 @points(1)
@@ -112,8 +118,8 @@ async def test_log_survives(cluster: Cluster) -> None:
         for name, check in CHECKS.items()
         for label, scenario in scenarios(check, RESTARTED).items()
     }
-    | scenarios(leader_scenarios.alone, {"in a group of 1": State((), Harness.restart, servers=1)})
-    | role_scenarios.with_power_loss({**role_scenarios.ELECTIONS, **role_scenarios.LOGS})
+    | scenarios(leader_rules.alone, {"in a group of 1": State((), Harness.restart, servers=1)})
+    | role_changes.with_power_loss({**role_changes.ELECTIONS, **role_changes.LOGS})
 )
 async def test_rules_after_a_restart(cluster: Cluster, scenario: Scenario) -> None:
     """Figure 2: a restarted server follows the same rules as one that never crashed.
@@ -153,8 +159,8 @@ async def test_candidate_votes_for_itself(cluster: Cluster) -> None:
     await _restart_after(harness, cluster.lose_power)
     event = f"n1 voted for itself as a candidate in term {term}, and lost power"
     await harness.must_keep_vote("n2", term, event, req.ONE_VOTE_DESPITE_FAULTS, (0, 0))
-    await crash_scenarios.crash_as_a_candidate(harness)
-    await crash_scenarios.crash_at_a_timeout(harness)
+    await crash_points.crash_as_a_candidate(harness)
+    await crash_points.crash_at_a_timeout(harness)
 
 
 @points(2)
@@ -183,11 +189,9 @@ async def test_leader_has_what_it_commits(cluster: Cluster) -> None:
 @points(2)
 @enforces(6)
 @variants(build=_INTERRUPTED)
-async def test_killed_at_every_moment(
-    cluster: Cluster, build: term_scenarios.RequestBuilder
-) -> None:
+async def test_killed_at_every_moment(cluster: Cluster, build: term_rules.RequestBuilder) -> None:
     """Figure 2: a server keeps its term, vote and log if it crashes at any disk operation."""
-    await crash_scenarios.crash_during(await start(cluster, 5), build)
+    await crash_points.crash_during(await start(cluster, 5), build)
 
 
 @points(2)
@@ -198,8 +202,8 @@ async def test_full_disk(cluster: Cluster) -> None:
     It never leads a term that it could not save.
     """
     harness = await start(cluster, 5)
-    await full_disk_scenarios.requests_on_a_full_disk(harness, full_disk_scenarios.LOG_WRITES)
-    await full_disk_scenarios.timeout_on_a_full_disk(harness)
+    await full_disk.requests_on_a_full_disk(harness, full_disk.LOG_WRITES)
+    await full_disk.timeout_on_a_full_disk(harness)
 
 
 @points(1)
@@ -210,8 +214,8 @@ async def test_full_disk_of_a_leader(cluster: Cluster) -> None:
     It does not claim a later term whose entry it could not save.
     """
     harness = await start(cluster)
-    await full_disk_scenarios.events_on_a_full_disk(harness, full_disk_scenarios.LEADER_WRITES)
-    term = await term_scenarios.become_leader(harness) + 10
+    await full_disk.events_on_a_full_disk(harness, full_disk.LEADER_WRITES)
+    term = await term_rules.become_leader(harness) + 10
     with harness.full_disk(room=200):
         await attempt(harness.append("n2", term, Entry(term, 1_000 * "z"), after=harness.log.last))
     if await harness.status() == (term, True):

@@ -6,15 +6,11 @@ import asyncio
 from collections.abc import Callable
 from itertools import pairwise
 
-from autograder.suites.raft import race_scenarios, role_scenarios, term_scenarios, vote_scenarios
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.group import INVARIANTS
-from autograder.suites.raft.harness import Harness, start
-from autograder.suites.raft.scripted_peers import ReceivedRequest, agree
-from autograder.suites.raft.stale_reply_scenarios import stale_replies
-from autograder.suites.raft.starting_states import nothing
-from autograder.suites.raft.term_scenarios import ELECTION_REQUESTS, become_candidate, become_leader
-from autograder.suites.raft.timing import (
+from autograder.suites.raft.harness.group import INVARIANTS
+from autograder.suites.raft.harness.one_server import Harness, start
+from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, agree
+from autograder.suites.raft.harness.timing import (
     ELECTION_LIMIT,
     HEARTBEAT_INTERVAL,
     MARGIN,
@@ -23,8 +19,16 @@ from autograder.suites.raft.timing import (
     REACTION_TIME,
     REPLY_LIMIT,
 )
-from autograder.suites.raft.wire import AppendEntries, Reply, Request, RequestVote, Vote
-from autograder.testing import Cluster, cases, enforces, points, rules, variants
+from autograder.suites.raft.harness.wire import AppendEntries, Reply, Request, RequestVote, Vote
+from autograder.suites.raft.scenarios import role_changes, task_races, term_rules, vote_rules
+from autograder.suites.raft.scenarios.stale_replies import stale_replies
+from autograder.suites.raft.scenarios.starting_states import nothing
+from autograder.suites.raft.scenarios.term_rules import (
+    ELECTION_REQUESTS,
+    become_candidate,
+    become_leader,
+)
+from autograder.testkit import Cluster, cases, enforces, points, rules, variants
 from labs.node import RPCError, Unavailable
 
 _MIN_TIMEOUT_SPREAD = 0.02  # seconds by which the shortest and the longest timeout must differ
@@ -64,11 +68,11 @@ async def test_heartbeats_keep_followers_quiet(cluster: Cluster) -> None:
     """§5.2: a server that receives a heartbeat or grants a vote every 0.05 s starts no election."""
     harness = await start(cluster)
     await _votes_keep_it_quiet(harness, 100)
-    await term_scenarios.starts_no_election(
+    await term_rules.starts_no_election(
         harness, AppendEntries(1000, "n3"), 2 * MAX_ELECTION_TIMEOUT
     )
     for previous in cases(cluster, {"heartbeats whose prevLogIndex is not in n1's log": (9, 1000)}):
-        await term_scenarios.starts_no_election(harness, AppendEntries(1000, "n3", *previous))
+        await term_rules.starts_no_election(harness, AppendEntries(1000, "n3", *previous))
 
 
 async def _votes_keep_it_quiet(harness: Harness, first_term: int) -> None:
@@ -77,7 +81,7 @@ async def _votes_keep_it_quiet(harness: Harness, first_term: int) -> None:
         granted += (await harness.vote("n3", term)).vote_granted
         await asyncio.sleep(HEARTBEAT_INTERVAL)
         if election := harness.election(after_term=first_term):
-            raise term_scenarios.needless_election(
+            raise term_rules.needless_election(
                 req.VOTER_WAITS if granted == asked else req.GRANTS_VOTE,
                 election,
                 "an up-to-date candidate requested its vote in a new term every 0.05 s; "
@@ -242,7 +246,7 @@ async def test_leader_is_heard(cluster: Cluster) -> None:
                 )
         if election := harness.election(term, began):
             why = f"it was the leader of term {term} and every follower replied"
-            raise term_scenarios.needless_election(req.STABLE_LEADER, election, why)
+            raise term_rules.needless_election(req.STABLE_LEADER, election, why)
     for silent in cases(cluster, {"n2 and n3 stop replying": ("n2", "n3")}):
         await _keep_contact_despite(harness, silent)
 
@@ -274,10 +278,10 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
             f"n1 replied {vote} to the very first candidate, whose log is empty like its own; "
             "expected it to grant the vote"
         )
-    await vote_scenarios.one_vote(harness, nothing)
-    for become in cases(cluster, term_scenarios.ACTIVE_ROLES):
+    await vote_rules.one_vote(harness, nothing)
+    for become in cases(cluster, term_rules.ACTIVE_ROLES):
         term = await become(harness)
-        await term_scenarios.must_keep_own_vote(harness, term)
+        await term_rules.must_keep_own_vote(harness, term)
         status = await harness.status()
         if not status.leads and become is not become_candidate:
             raise req.KEEPS_LEADING.broken(
@@ -285,7 +289,7 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
                 f"reports {status}; expected no change",
                 details={"led": term},
             )
-    await role_scenarios.keeps_vote(harness, role_scenarios.ELECTIONS)
+    await role_changes.keeps_vote(harness, role_changes.ELECTIONS)
 
 
 @points(2)
@@ -306,10 +310,10 @@ async def test_later_term_frees_the_vote(cluster: Cluster) -> None:
             f"expected {Vote(101, True)}, because all logs are empty"
         )
     await harness.must_keep_vote("n4", 101, "n1 voted for n3 in term 101")
-    await vote_scenarios.must_grant_again(harness, "n3", 101, (0, 0))
+    await vote_rules.must_grant_again(harness, "n3", 101, (0, 0))
     await _must_reject_earlier_term(harness, "n3", 101)
     await _votes_keep_it_quiet(harness, 200)
-    await term_scenarios.must_keep_own_vote(harness, (await harness.next(RequestVote)).term)
+    await term_rules.must_keep_own_vote(harness, (await harness.next(RequestVote)).term)
 
 
 async def _must_reject_earlier_term(harness: Harness, peer: str, term: int) -> None:
@@ -328,7 +332,7 @@ async def test_earlier_terms_are_refused(cluster: Cluster) -> None:
     harness = await start(cluster)
     await harness.vote("n2", 100)
     await _must_reject_earlier_term(harness, "n2", 100)
-    await term_scenarios.earlier_terms(harness, ELECTION_REQUESTS)
+    await term_rules.earlier_terms(harness, ELECTION_REQUESTS)
 
 
 @points(2)
@@ -337,15 +341,15 @@ async def test_earlier_terms_are_refused(cluster: Cluster) -> None:
 async def test_leader_hears_of_a_later_term(cluster: Cluster) -> None:
     """§5.1: a later term in any request or reply makes a server a follower whose election timer runs."""
     harness = await start(cluster)
-    await term_scenarios.later_terms(harness, ELECTION_REQUESTS)
+    await term_rules.later_terms(harness, ELECTION_REQUESTS)
     kinds: dict[str, type[Request]] = {
         "reply to RequestVote": RequestVote,
         "reply to a heartbeat": AppendEntries,
     }
     for kind in cases(cluster, kinds):
-        await term_scenarios.later_term_in_a_reply(harness, kind)
-    await term_scenarios.no_old_timer_remains(harness, ELECTION_REQUESTS["heartbeat"])
-    await race_scenarios.later_term_at_any_turn(harness, race_scenarios.ELECTION_RACES)
+        await term_rules.later_term_in_a_reply(harness, kind)
+    await term_rules.no_old_timer_remains(harness, ELECTION_REQUESTS["heartbeat"])
+    await task_races.later_term_at_any_turn(harness, task_races.ELECTION_RACES)
 
 
 @points(2)
@@ -354,9 +358,7 @@ async def test_leader_hears_of_a_later_term(cluster: Cluster) -> None:
 async def test_candidate_gives_way(cluster: Cluster) -> None:
     """§5.2: a candidate that gets a heartbeat in its term becomes a follower, but does not vote again."""
     harness = await start(cluster, 5)
-    await term_scenarios.candidate_steps_down(
-        harness, {"heartbeat": ELECTION_REQUESTS["heartbeat"]}
-    )
+    await term_rules.candidate_steps_down(harness, {"heartbeat": ELECTION_REQUESTS["heartbeat"]})
 
 
 @points(1)
@@ -392,5 +394,5 @@ async def test_old_leader_is_no_leader(cluster: Cluster) -> None:
     """§5.2: a follower rejects requests of an earlier term, and they do not delay its election."""
     harness = await start(cluster)
     for build in cases(cluster, ELECTION_REQUESTS):
-        await term_scenarios.old_request_does_not_delay(harness, build)
-    await term_scenarios.earlier_terms(harness, ELECTION_REQUESTS, term_scenarios.FOLLOWER)
+        await term_rules.old_request_does_not_delay(harness, build)
+    await term_rules.earlier_terms(harness, ELECTION_REQUESTS, term_rules.FOLLOWER)

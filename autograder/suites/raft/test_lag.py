@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.group import start
-from autograder.suites.raft.restores import no_snapshot
-from autograder.testing import Cluster, enforces, points, rules
+from autograder.suites.raft.checks.restores import no_snapshot
+from autograder.suites.raft.harness.group import start
+from autograder.testkit import Cluster, enforces, points, rules
 
 _SNAPSHOT_INTERVAL = 10  # commands between two snapshots
 _MAX_LOG_SIZE = 2_000  # limit in bytes on the log between two snapshots

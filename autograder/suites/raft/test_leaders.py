@@ -5,9 +5,13 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.exchanges import exchanges, missed_reset, start_of_leadership
-from autograder.suites.raft.group import REQUEST_TYPES, start
-from autograder.testing import Cluster, enforces, points
+from autograder.suites.raft.explanations.exchanges import (
+    exchanges,
+    missed_reset,
+    start_of_leadership,
+)
+from autograder.suites.raft.harness.group import REQUEST_TYPES, start
+from autograder.testkit import Cluster, enforces, points
 
 _MAX_ELECTION_REQUESTS = 30  # limit on the requests before a group of three has its first leader
 _MAX_GROUP_IDLE_RATE = 60  # limit on the requests per second in an idle group of three

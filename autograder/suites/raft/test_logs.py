@@ -7,22 +7,33 @@ from copy import deepcopy
 from functools import partial
 
 from autograder.checkers.history import short
-from autograder.suites.raft import (
-    follower_scenarios,
-    leader_scenarios,
-    load_scenarios,
-    race_scenarios,
-    role_scenarios,
-    term_scenarios,
-    vote_scenarios,
-)
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.group import INVARIANTS
-from autograder.suites.raft.harness import Harness, start
-from autograder.suites.raft.scripted_peers import ReceivedRequest, agree
-from autograder.suites.raft.stale_reply_scenarios import stale_replies
-from autograder.suites.raft.starting_states import (
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.group import INVARIANTS
+from autograder.suites.raft.harness.one_server import Harness, start
+from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, agree
+from autograder.suites.raft.harness.timing import (
+    APPLY_LIMIT,
+    COMMIT_LIMIT,
+    MARGIN,
+    MAX_ELECTION_TIMEOUT,
+    MAX_HEARTBEAT_GAP,
+    MAX_IDLE_RATE,
+    REACTION_TIME,
+    REPLY_LIMIT,
+)
+from autograder.suites.raft.harness.wire import Appended, AppendEntries, Entry, Reply, RequestVote
+from autograder.suites.raft.scenarios import (
+    follower_rules,
+    leader_rules,
+    role_changes,
+    task_races,
+    term_rules,
+    time_limits,
+    vote_rules,
+)
+from autograder.suites.raft.scenarios.stale_replies import stale_replies
+from autograder.suites.raft.scenarios.starting_states import (
     DEPOSED,
     FRESH,
     IN_MEMORY,
@@ -33,18 +44,7 @@ from autograder.suites.raft.starting_states import (
     nothing,
     scenarios,
 )
-from autograder.suites.raft.timing import (
-    APPLY_LIMIT,
-    COMMIT_LIMIT,
-    MARGIN,
-    MAX_ELECTION_TIMEOUT,
-    MAX_HEARTBEAT_GAP,
-    MAX_IDLE_RATE,
-    REACTION_TIME,
-    REPLY_LIMIT,
-)
-from autograder.suites.raft.wire import Appended, AppendEntries, Entry, Reply, RequestVote
-from autograder.testing import Cluster, cases, enforces, points, rules, variants
+from autograder.testkit import Cluster, cases, enforces, points, rules, variants
 from labs.node import RPCError, Unavailable
 
 _AT_ONCE = 0.0001  # seconds; shorter than any round trip
@@ -69,7 +69,7 @@ async def test_follower_applies_in_order(cluster: Cluster) -> None:
     await harness.must_match()
     await harness.must_accept("n3", 4, after=(3, 1), commit=3)
     await harness.must_match()
-    await follower_scenarios.odd_commands(harness, nothing)
+    await follower_rules.odd_commands(harness, nothing)
 
 
 @points(2)
@@ -78,7 +78,7 @@ async def test_follower_applies_in_order(cluster: Cluster) -> None:
 @variants(state=IN_MEMORY)
 async def test_gaps_are_refused(cluster: Cluster, state: State) -> None:
     """§5.3: a follower rejects any `AppendEntries` whose `prevLogIndex` and `prevLogTerm` do not match."""
-    await state.run(cluster, follower_scenarios.gaps)
+    await state.run(cluster, follower_rules.gaps)
 
 
 @points(2)
@@ -93,9 +93,9 @@ async def test_conflicts_are_overwritten(cluster: Cluster, state: State) -> None
 
 
 async def _conflicts_and_a_command(harness: Harness, interlude: Step) -> None:
-    await follower_scenarios.conflicts(harness, interlude)
+    await follower_rules.conflicts(harness, interlude)
     term = await harness.extend()
-    await term_scenarios.must_reject_commands(harness, f"n1 is a follower in term {term}")
+    await term_rules.must_reject_commands(harness, f"n1 is a follower in term {term}")
 
 
 @points(2)
@@ -103,7 +103,7 @@ async def _conflicts_and_a_command(harness: Harness, interlude: Step) -> None:
 @variants(state=IN_MEMORY)
 async def test_late_message_deletes_nothing(cluster: Cluster, state: State) -> None:
     """§5.3: a delayed or duplicate `AppendEntries` deletes no entry, and appends none twice."""
-    await state.run(cluster, follower_scenarios.late_requests)
+    await state.run(cluster, follower_rules.late_requests)
 
 
 @points(1)
@@ -112,7 +112,7 @@ async def test_late_message_deletes_nothing(cluster: Cluster, state: State) -> N
 @variants(state=IN_MEMORY)
 async def test_only_what_agrees_is_committed(cluster: Cluster, state: State) -> None:
     """Figure 2: a follower commits nothing beyond the last entry that `AppendEntries` has confirmed."""
-    await state.run(cluster, follower_scenarios.commit_index)
+    await state.run(cluster, follower_rules.commit_index)
 
 
 @points(2)
@@ -121,26 +121,26 @@ async def test_only_what_agrees_is_committed(cluster: Cluster, state: State) -> 
 @variants(state=IN_MEMORY)
 async def test_longest_log_of_the_last_term_wins(cluster: Cluster, state: State) -> None:
     """§5.4.1: a server votes only for a candidate whose log is at least as up-to-date as its own."""
-    await state.run(cluster, vote_scenarios.up_to_date)
+    await state.run(cluster, vote_rules.up_to_date)
 
 
 async def _terms_with_entries(cluster: Cluster) -> None:
     harness = await start(cluster)
     await harness.extend("a", "b", commit=2)
-    await term_scenarios.all_term_rules(harness, term_scenarios.LOG_REQUESTS)
+    await term_rules.all_term_rules(harness, term_rules.LOG_REQUESTS)
     for command in cases(cluster, {"reply to a new entry": "x"}):
-        await term_scenarios.later_term_in_a_reply(harness, AppendEntries, command)
-    await race_scenarios.later_term_at_any_turn(harness, race_scenarios.LOG_RACES)
-    await term_scenarios.entries_keep_it_quiet(harness)
-    mismatch = term_scenarios.LOG_REQUESTS["AppendEntries after a gap"]
+        await term_rules.later_term_in_a_reply(harness, AppendEntries, command)
+    await task_races.later_term_at_any_turn(harness, task_races.LOG_RACES)
+    await term_rules.entries_keep_it_quiet(harness)
+    mismatch = term_rules.LOG_REQUESTS["AppendEntries after a gap"]
     for build in cases(cluster, {"the next leader's log does not match": mismatch}):
-        await term_scenarios.no_old_timer_remains(harness, build)
+        await term_rules.no_old_timer_remains(harness, build)
 
 
 async def _votes_with_entries(cluster: Cluster) -> None:
     harness = await start(cluster, 5)
     await harness.extend("a", "b", commit=2)
-    await role_scenarios.keeps_vote(harness, role_scenarios.LOGS)
+    await role_changes.keeps_vote(harness, role_changes.LOGS)
 
 
 @points(1)
@@ -148,7 +148,7 @@ async def _votes_with_entries(cluster: Cluster) -> None:
 @enforces(section=INVARIANTS)
 @variants(
     scenario={"in a group of 3": _terms_with_entries, "in a group of 5": _votes_with_entries}
-    | scenarios(leader_scenarios.sends_entries, DEPOSED)
+    | scenarios(leader_rules.sends_entries, DEPOSED)
 )
 async def test_terms_with_entries(cluster: Cluster, scenario: Scenario) -> None:
     """§5.1: the rules for terms, votes and timers hold while entries are replicated, even if logs differ.
@@ -160,7 +160,7 @@ async def test_terms_with_entries(cluster: Cluster, scenario: Scenario) -> None:
 
 async def _must_adopt_a_rejected_term(harness: Harness) -> None:
     """Check this on a candidate, because a server that knows a leader may disregard the term (§6)."""
-    await term_scenarios.become_candidate(harness)
+    await term_rules.become_candidate(harness)
     term = harness.next_term()
     vote = await harness.vote("n3", term)
     if vote.term < term:
@@ -181,7 +181,7 @@ async def test_refused_candidate(cluster: Cluster) -> None:
     harness = await start(cluster, 5)
     await harness.must_have_last_entry()
     await harness.extend("a", "b")
-    await vote_scenarios.compare_logs(harness)
+    await vote_rules.compare_logs(harness)
     await _must_adopt_a_rejected_term(harness)
     await harness.extend()
     began, end = len(harness.received), cluster.now + MAX_ELECTION_TIMEOUT + MARGIN
@@ -214,11 +214,9 @@ async def test_refused_candidate(cluster: Cluster) -> None:
 @enforces(3, 5)
 @enforces(section=INVARIANTS)
 @variants(
-    scenario=scenarios(leader_scenarios.majority, {"in a group of 4": State(servers=4)})
-    | scenarios(
-        leader_scenarios.majority, {"in a group of 2": State(servers=2), **FRESH, **DEPOSED}
-    )
-    | scenarios(leader_scenarios.alone, {"in a group of 1": State(servers=1)})
+    scenario=scenarios(leader_rules.majority, {"in a group of 4": State(servers=4)})
+    | scenarios(leader_rules.majority, {"in a group of 2": State(servers=2), **FRESH, **DEPOSED})
+    | scenarios(leader_rules.alone, {"in a group of 1": State(servers=1)})
 )
 async def test_majority_commits(cluster: Cluster, scenario: Scenario) -> None:
     """§5.3: a leader commits an entry as soon as a majority of all servers has it, and not before."""
@@ -275,7 +273,7 @@ async def test_commands_do_not_wait(cluster: Cluster) -> None:
             f"expected at most {MAX_IDLE_RATE} per second",
             involved=["n2"],
         )
-    await load_scenarios.under_load(harness, load_scenarios.FAST)
+    await time_limits.under_load(harness, time_limits.FAST)
 
 
 @points(1)
@@ -301,7 +299,7 @@ async def test_batch_is_filled_again(cluster: Cluster) -> None:
             f"{', '.join(map(short, harness.commands))}; expected the command as it was submitted",
             details={"action": "applied"},
         )
-    for check in cases(cluster, leader_scenarios.FROM_APPLY):
+    for check in cases(cluster, leader_rules.FROM_APPLY):
         await check(harness)
 
 
@@ -319,21 +317,21 @@ async def test_far_away_followers(cluster: Cluster) -> None:
             await harness.submit(n)
             await harness.must_apply(*range(n + 1))
     await asyncio.sleep(MAX_HEARTBEAT_GAP)  # for the delayed messages
-    await load_scenarios.distant_follower(harness)
-    await load_scenarios.under_load(harness, load_scenarios.SLOW)
+    await time_limits.distant_follower(harness)
+    await time_limits.under_load(harness, time_limits.SLOW)
 
 
 async def _lost_messages(cluster: Cluster) -> None:
     harness = await start(cluster)
-    await load_scenarios.long_outage(harness, 1)
-    await load_scenarios.under_load(harness, load_scenarios.LOSSY)
+    await time_limits.long_outage(harness, 1)
+    await time_limits.under_load(harness, time_limits.LOSSY)
 
 
 @points(1)
 @enforces(2, 4)
 @variants(
     scenario={"in a group of 3": _lost_messages}
-    | scenarios(leader_scenarios.late_replies, FRESH | DEPOSED)
+    | scenarios(leader_rules.late_replies, FRESH | DEPOSED)
 )
 async def test_lost_messages_are_sent_again(cluster: Cluster, scenario: Scenario) -> None:
     """§5.3: a leader resends entries until a follower replies, and a late reply does no harm."""
@@ -368,7 +366,7 @@ async def test_follower_without_room(cluster: Cluster) -> None:
         unmet=req.REPAIRS,
         involved=["n3"],
     )
-    await load_scenarios.under_load(harness, load_scenarios.FULL)
+    await time_limits.under_load(harness, time_limits.FULL)
 
 
 @points(2)
@@ -377,7 +375,7 @@ async def test_follower_without_room(cluster: Cluster) -> None:
 @variants(state=IN_MEMORY)
 async def test_old_terms_are_not_counted(cluster: Cluster, state: State) -> None:
     """§5.4.2: a leader commits entries of earlier terms only together with one of its own term."""
-    await state.run(cluster, leader_scenarios.old_terms)
+    await state.run(cluster, leader_rules.old_terms)
 
 
 async def _one_late_reply(cluster: Cluster) -> None:
@@ -409,7 +407,7 @@ async def _one_late_reply(cluster: Cluster) -> None:
 
 async def _without_acknowledgments(cluster: Cluster) -> None:
     [state] = DEPOSED.values()
-    await state.run(cluster, leader_scenarios.unconfirmed_followers)
+    await state.run(cluster, leader_rules.unconfirmed_followers)
 
 
 @points(1)
@@ -417,7 +415,7 @@ async def _without_acknowledgments(cluster: Cluster) -> None:
 @enforces(section=INVARIANTS)
 @variants(
     scenario={"in a group of 3": _one_late_reply}
-    | scenarios(leader_scenarios.replies_in_flight, FRESH | DEPOSED)
+    | scenarios(leader_rules.replies_in_flight, FRESH | DEPOSED)
     | {"followers that acknowledge nothing": _without_acknowledgments}
 )
 async def test_answers_are_about_their_request(cluster: Cluster, scenario: Scenario) -> None:
@@ -459,7 +457,7 @@ async def _acknowledgments_of_an_old_term(cluster: Cluster) -> None:
 @enforces(section=INVARIANTS)
 @variants(
     scenario={"elected twice": _acknowledgments_of_an_old_term}
-    | scenarios(leader_scenarios.requests_of_an_old_term, FRESH | DEPOSED)
+    | scenarios(leader_rules.requests_of_an_old_term, FRESH | DEPOSED)
     | scenarios(partial(stale_replies, kind=AppendEntries), TRUNCATED)
 )
 async def test_answers_of_an_old_term(cluster: Cluster, scenario: Scenario) -> None:
@@ -503,7 +501,7 @@ async def _sixty_entries_behind(cluster: Cluster) -> None:
 @enforces(3, 4)
 @variants(
     scenario={"sixty entries behind": _sixty_entries_behind}
-    | scenarios(leader_scenarios.repair, FRESH | DEPOSED)
+    | scenarios(leader_rules.repair, FRESH | DEPOSED)
 )
 async def test_log_that_lags_is_found_quickly(cluster: Cluster, scenario: Scenario) -> None:
     """§5.3: a leader quickly finds where a follower's log matches its own, and sends the rest."""

@@ -6,9 +6,9 @@ import asyncio
 import enum
 from contextlib import ExitStack
 
-from autograder.suites.raft.group import INVARIANTS, Group, ids, start
-from autograder.suites.raft.timing import COMMIT_LIMIT, LOSSY_ELECTION_LIMIT
-from autograder.testing import Cluster, Member, cases, enforces, points, variants
+from autograder.suites.raft.harness.group import INVARIANTS, Group, ids, start
+from autograder.suites.raft.harness.timing import COMMIT_LIMIT, LOSSY_ELECTION_LIMIT
+from autograder.testkit import Cluster, Member, cases, enforces, points, variants
 
 
 @points(2)

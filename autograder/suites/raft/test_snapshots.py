@@ -7,34 +7,34 @@ import json
 from functools import partial
 
 from autograder.checkers.history import short
-from autograder.suites.raft import (
-    crash_scenarios,
-    follower_scenarios,
-    full_disk_scenarios,
-    leader_scenarios,
-    load_scenarios,
-    race_scenarios,
-    role_scenarios,
-    term_scenarios,
-)
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.all_scenarios import CHECKS
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.group import INVARIANTS
-from autograder.suites.raft.harness import Harness, start
-from autograder.suites.raft.restores import (
+from autograder.suites.raft.checks.restores import (
     must_have_restored,
     must_have_taken_a_snapshot,
     restored_indexes,
 )
-from autograder.suites.raft.scripted_peers import ReceivedRequest, agree, attempt, silence
-from autograder.suites.raft.stale_reply_scenarios import stale_replies
-from autograder.suites.raft.starting_states import COMPACTED, Check, Scenario
-from autograder.suites.raft.term_scenarios import SNAPSHOT_REQUESTS
-from autograder.suites.raft.timing import APPLY_LIMIT, REACTION_TIME, REPLY_LIMIT
-from autograder.suites.raft.vote_scenarios import must_grant
-from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, describe_entry
-from autograder.testing import Cluster, cases, enforces, points, variants
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.group import INVARIANTS
+from autograder.suites.raft.harness.one_server import Harness, start
+from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, agree, attempt, silence
+from autograder.suites.raft.harness.timing import APPLY_LIMIT, REACTION_TIME, REPLY_LIMIT
+from autograder.suites.raft.harness.wire import Entry, InstallSnapshot, Reply, describe_entry
+from autograder.suites.raft.scenarios import (
+    crash_points,
+    follower_rules,
+    full_disk,
+    leader_rules,
+    role_changes,
+    task_races,
+    term_rules,
+    time_limits,
+)
+from autograder.suites.raft.scenarios.stale_replies import stale_replies
+from autograder.suites.raft.scenarios.starting_states import COMPACTED, Check, Scenario
+from autograder.suites.raft.scenarios.table import CHECKS
+from autograder.suites.raft.scenarios.term_rules import SNAPSHOT_REQUESTS
+from autograder.suites.raft.scenarios.vote_rules import must_grant
+from autograder.testkit import Cluster, cases, enforces, points, variants
 from labs.node import RPCError
 
 _EVERY = 10  # commands between two snapshots
@@ -208,7 +208,7 @@ async def _vote_after_compacting(cluster: Cluster) -> None:
 async def _crash_while_compacting(cluster: Cluster) -> None:
     interval = 4
     harness = await start(cluster, every=interval)
-    injector, length = crash_scenarios.CrashInjector(cluster), 0
+    injector, length = crash_points.CrashInjector(cluster), 0
     voted = (await harness.vote("n2", 1)).vote_granted
     for crash_point in injector.crash_points():
         # the last one is committed in the next round
@@ -242,12 +242,12 @@ async def test_snapshot_changes_no_vote(cluster: Cluster, scenario: Scenario) ->
 
 
 _IN_EVERY_STATE: dict[str, Check] = CHECKS | {
-    "more snapshots": follower_scenarios.snapshots,
-    "unanswered snapshot": leader_scenarios.unanswered_snapshot,
+    "more snapshots": follower_rules.snapshots,
+    "unanswered snapshot": leader_rules.unanswered_snapshot,
 }
 # These go through many snapshots or terms themselves, so one starting state is enough.
 _IN_ONE_STATE: dict[str, Check] = {
-    "boundaries of a snapshot": follower_scenarios.snapshot_boundaries,
+    "boundaries of a snapshot": follower_rules.snapshot_boundaries,
     "late replies to snapshots": partial(stale_replies, kind=InstallSnapshot),
 }
 
@@ -271,19 +271,19 @@ async def _terms_with_snapshots(cluster: Cluster) -> None:
     harness = await start(cluster)
     await harness.extend("a", "b", commit=2)
     await harness.compact()
-    await term_scenarios.all_term_rules(harness, SNAPSHOT_REQUESTS)
-    await term_scenarios.candidate_steps_down(harness, SNAPSHOT_REQUESTS)
+    await term_rules.all_term_rules(harness, SNAPSHOT_REQUESTS)
+    await term_rules.candidate_steps_down(harness, SNAPSHOT_REQUESTS)
     for kind in cases(cluster, {"reply to InstallSnapshot": InstallSnapshot}):
-        await term_scenarios.later_term_in_a_reply(harness, kind, restart=True)
-    await race_scenarios.later_term_at_any_turn(harness, race_scenarios.SNAPSHOT_RACES)
+        await term_rules.later_term_in_a_reply(harness, kind, restart=True)
+    await task_races.later_term_at_any_turn(harness, task_races.SNAPSHOT_RACES)
 
 
 async def _votes_with_snapshots(cluster: Cluster) -> None:
     harness = await start(cluster, 5)
     await harness.extend("a", "b", commit=2)
-    await role_scenarios.keeps_vote(harness, role_scenarios.SNAPSHOTS)
-    for situation in cases(cluster, role_scenarios.SNAPSHOTS):
-        await role_scenarios.keeps_saved_vote(harness, situation)
+    await role_changes.keeps_vote(harness, role_changes.SNAPSHOTS)
+    for situation in cases(cluster, role_changes.SNAPSHOTS):
+        await role_changes.keeps_saved_vote(harness, situation)
 
 
 @points(1)
@@ -300,9 +300,9 @@ async def test_terms_with_snapshots(cluster: Cluster, scenario: Scenario) -> Non
     await scenario(cluster)
 
 
-def _crash_while_installing(build: term_scenarios.RequestBuilder) -> Scenario:
+def _crash_while_installing(build: term_rules.RequestBuilder) -> Scenario:
     async def scenario(cluster: Cluster) -> None:
-        await crash_scenarios.crash_during(await start(cluster, 5), build)
+        await crash_points.crash_during(await start(cluster, 5), build)
 
     return scenario
 
@@ -346,7 +346,7 @@ async def test_follower_installs(cluster: Cluster) -> None:
     await harness.settle()
     if harness.machine != [*range(1, 41)]:
         raise harness.mismatch(harness.machine, [*range(1, 41)])
-    await race_scenarios.snapshot_at_any_turn(harness)
+    await task_races.snapshot_at_any_turn(harness)
 
 
 @points(1)
@@ -387,7 +387,7 @@ async def test_no_way_back(cluster: Cluster) -> None:
             details={"led": term},
         )
     old = harness.log.snapshot("n3", harness.next_term(), (3, 1))
-    await term_scenarios.starts_no_election(harness, old)
+    await term_rules.starts_no_election(harness, old)
 
 
 @points(1)
@@ -426,7 +426,7 @@ async def test_entries_overlap_a_snapshot(cluster: Cluster) -> None:
     for previous in (7, 0, 9):
         length = len(leader.entries)
         leader.entries += entries(length + 1, length + 2, 2)
-        await follower_scenarios.send_from(harness, leader, previous)
+        await follower_rules.send_from(harness, leader, previous)
         await harness.must_hold([*range(1, length + 3)])
 
 
@@ -460,13 +460,13 @@ async def test_leader_sends_a_snapshot(cluster: Cluster) -> None:
             f"n1 sent the snapshot {short(snapshot.data)}; expected {short(data)}",
             details={"action": "snapshot"},
         )
-    await load_scenarios.must_reach_n3(harness, 25)
+    await time_limits.must_reach_n3(harness, 25)
     await harness.extend()
     await harness.elect(harness.follow(n3=harness.log.prefix(19)))
-    await load_scenarios.must_reach_n3(harness, 25)
+    await time_limits.must_reach_n3(harness, 25)
     for commands in cases(cluster, {"n3 is down while n1 takes two snapshots": 2 * _EVERY}):
         await harness.extend()
-        await load_scenarios.long_outage(harness, commands)
+        await time_limits.long_outage(harness, commands)
 
 
 @points(1)
@@ -495,7 +495,7 @@ async def test_snapshot_taken_on_the_way(cluster: Cluster) -> None:
     cluster.injected("n3's reply to a snapshot is delayed until n1 has taken a newer one")
     harness.responder = follow
     harness.reply(held[0], harness.followers["n3"].receive(held[0].body))
-    await load_scenarios.must_reach_n3(harness, 25 + _EVERY)
+    await time_limits.must_reach_n3(harness, 25 + _EVERY)
 
 
 async def _snapshots_from_apply(cluster: Cluster) -> None:
@@ -541,8 +541,8 @@ async def _snapshots_from_apply(cluster: Cluster) -> None:
 
 async def _failed_snapshots(cluster: Cluster) -> None:
     harness = await start(cluster, 5)
-    await full_disk_scenarios.events_on_a_full_disk(harness, full_disk_scenarios.COMPACTION)
-    await full_disk_scenarios.requests_on_a_full_disk(harness, full_disk_scenarios.SNAPSHOT_WRITES)
+    await full_disk.events_on_a_full_disk(harness, full_disk.COMPACTION)
+    await full_disk.requests_on_a_full_disk(harness, full_disk.SNAPSHOT_WRITES)
 
 
 @points(1)

@@ -1,6 +1,6 @@
 """The suite of the replicated store: single servers, the clerk and whole groups.
 
-The student's servers run on the fake Raft of `support/fake_raft.py`, so the test decides who is the
+The student's servers run on the fake Raft of `support/groups/fake_raft.py`, so the test decides who is the
 leader and which entries commit. `services.py` performs elections and commits one by one, and the groups
 from `group.py` perform them automatically while faults are injected.
 

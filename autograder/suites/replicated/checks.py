@@ -8,20 +8,16 @@ from random import Random
 from typing import Any
 
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.services import KVGroup
-from autograder.suites.support.cancellation import CANCELABLE
-from autograder.suites.support.clerk_contract import Breach, ClerkContract
-from autograder.suites.support.clerk_walk import (
-    LOST_REPLY,
-    ClerkWalk,
-    run_clerk_walks,
-)
-from autograder.suites.support.requests import Request
-from autograder.suites.support.scripted_group import skip_time
-from autograder.suites.support.server_walk import Sent, ServerWalk
-from autograder.suites.support.store_models import AppendModel
-from autograder.suites.support.walks import action, run_walks
-from autograder.testing import Cluster
+from autograder.suites.replicated.harness.services import KVGroup
+from autograder.suites.support.clerks.cancellation import CANCELABLE
+from autograder.suites.support.clerks.contract import Breach, ClerkContract
+from autograder.suites.support.clerks.walk import LOST_REPLY, ClerkWalk, run_clerk_walks
+from autograder.suites.support.groups.scripted_group import skip_time
+from autograder.suites.support.operations.requests import Request
+from autograder.suites.support.scenarios.walks import action, run_walks
+from autograder.suites.support.stores.server_walk import Sent, ServerWalk
+from autograder.suites.support.stores.store_models import AppendModel
+from autograder.testkit import Cluster
 
 _SERIOUS = {
     Breach.OVERDUE: req.KEEPS_TRYING,

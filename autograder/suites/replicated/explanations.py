@@ -11,17 +11,17 @@ from collections.abc import Iterator
 from autograder.checkers import MAYBE, Operation, VersionedStore, check
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.fakes import FakeGroup
-from autograder.suites.support import rsm_requirements as rsm
-from autograder.suites.support.attempts import describe_attempts
-from autograder.suites.support.exchanges import (
+from autograder.suites.replicated.harness.fakes import FakeGroup
+from autograder.suites.support.explanations.attempts import describe_attempts
+from autograder.suites.support.explanations.exchanges import (
     Exchange,
     find_exchange,
     find_wrong_id,
     read_exchanges,
 )
-from autograder.suites.support.raft_calls import describe_entries, describe_restore
-from autograder.suites.support.requests import (
+from autograder.suites.support.explanations.raft_calls import describe_entries, describe_restore
+from autograder.suites.support.groups import rsm_requirements as rsm
+from autograder.suites.support.operations.requests import (
     DEPOSED,
     MISMATCH,
     MISSING,
@@ -33,8 +33,8 @@ from autograder.suites.support.requests import (
     describe,
     is_result,
 )
-from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.testing import Cluster, Kind, Requirement, Verdict, Violation
+from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.testkit import Cluster, Kind, Requirement, Verdict, Violation
 from labs.node import CallTimeout
 
 _NO_RESULT = Symptom.OVERDUE, Symptom.NO_REPLY, Symptom.UNDOCUMENTED_ERROR, Symptom.NEEDLESS_MAYBE

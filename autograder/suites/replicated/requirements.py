@@ -1,12 +1,12 @@
 """The rules of the `replicated` handout, and the requirements that the suite's checks cite.
 
-`support/rsm_requirements.py` has the rules that later labs share. The fake Raft stores the log, so
+`support/groups/rsm_requirements.py` has the rules that later labs share. The fake Raft stores the log, so
 a program can break the invariant Durability only through its snapshots, which rule 6 covers.
 """
 
-from autograder.failure import INVARIANTS
-from autograder.suites.support import rsm_requirements as rsm
-from autograder.testing import Kind, Requirement, Rule
+from autograder.base.failure import INVARIANTS
+from autograder.suites.support.groups import rsm_requirements as rsm
+from autograder.testkit import Kind, Requirement, Rule
 
 LOG = rsm.LOG
 PLACE = Rule("replicated", "An index and a term together identify a command", 2)

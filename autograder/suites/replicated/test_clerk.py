@@ -11,12 +11,14 @@ from typing import Any, NamedTuple
 from autograder.checkers import MAYBE
 from autograder.cluster.runner.final_checks import spread
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.contracts import EXACT_CLERK, SHARED_CLERK, walk_clerks
-from autograder.suites.replicated.diagnosis import diagnose_clerk
-from autograder.suites.replicated.fakes import Attempt, FakeGroup
-from autograder.suites.support.attempts import describe_attempts
+from autograder.suites.replicated.checks import EXACT_CLERK, SHARED_CLERK, walk_clerks
+from autograder.suites.replicated.explanations import diagnose_clerk
+from autograder.suites.replicated.harness.fakes import Attempt, FakeGroup
+from autograder.suites.support.clerks.versioned_clerk import is_harmless_maybe
+from autograder.suites.support.explanations.attempts import describe_attempts
+from autograder.suites.support.groups.scripted_group import skip_time
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.requests import (
+from autograder.suites.support.operations.requests import (
     MISMATCH,
     MISSING,
     OK,
@@ -25,11 +27,9 @@ from autograder.suites.support.requests import (
     RequestFailed,
     invoke,
 )
-from autograder.suites.support.scripted_group import skip_time
-from autograder.suites.support.scripts import script
-from autograder.suites.support.versioned_clerk import is_harmless_maybe
-from autograder.suites.support.walks import Walk, action, run_walks
-from autograder.testing import (
+from autograder.suites.support.scenarios.scripts import script
+from autograder.suites.support.scenarios.walks import Walk, action, run_walks
+from autograder.testkit import (
     Cluster,
     Session,
     cases,

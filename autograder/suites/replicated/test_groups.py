@@ -8,15 +8,20 @@ from itertools import count
 
 from autograder.checkers import VersionedStore
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.diagnosis import slow_puts
-from autograder.suites.replicated.group import CLERK, start_group, start_monitored, start_workload
-from autograder.suites.replicated.services import MAX_LOG, PADDING
-from autograder.suites.support.group import LOSSY_OPERATION_LIMIT, Group, Workload
-from autograder.suites.support.own_group import OwnGroup
-from autograder.suites.support.own_layers import on_own_layers
-from autograder.suites.support.stalls import end_after_stall
-from autograder.suites.support.versioned_clerk import Clerk
-from autograder.testing import (
+from autograder.suites.replicated.explanations import slow_puts
+from autograder.suites.replicated.harness.group import (
+    CLERK,
+    start_group,
+    start_monitored,
+    start_workload,
+)
+from autograder.suites.replicated.harness.services import MAX_LOG, PADDING
+from autograder.suites.support.clerks.versioned_clerk import Clerk
+from autograder.suites.support.groups.group import LOSSY_OPERATION_LIMIT, Group, Workload
+from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.suites.support.own_layers.own_group import OwnGroup
+from autograder.suites.support.own_layers.repeats import on_own_layers
+from autograder.testkit import (
     Cluster,
     assert_linearizable,
     enforces,

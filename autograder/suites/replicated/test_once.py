@@ -10,9 +10,9 @@ from pathlib import Path
 
 from autograder.checkers import KeyValue
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.contracts import ONCE_CLERK, walk_clerks
-from autograder.suites.replicated.group import start_group
-from autograder.suites.replicated.services import (
+from autograder.suites.replicated.checks import ONCE_CLERK, walk_clerks
+from autograder.suites.replicated.harness.group import start_group
+from autograder.suites.replicated.harness.services import (
     MAX_LOG,
     ONCE_SERVER,
     RETRY_LIMIT,
@@ -20,14 +20,10 @@ from autograder.suites.replicated.services import (
     Operation,
     start_once,
 )
-from autograder.suites.replicated.store_walks import walk_servers
+from autograder.suites.replicated.scenarios.store_walks import walk_servers
 from autograder.suites.replicated.test_groups import FIRST_LIMIT, all_faults
-from autograder.suites.support.appends import check_appends, unique
-from autograder.suites.support.group import Group, Workload
-from autograder.suites.support.own_layers import on_own_layers, uses_own_layers
-from autograder.suites.support.pauses import pause_points
-from autograder.suites.support.requests import OK, Outcome, Request, RequestFailed, describe, invoke
-from autograder.suites.support.scripted_group import (
+from autograder.suites.support.groups.group import Group, Workload
+from autograder.suites.support.groups.scripted_group import (
     LOG_STATES,
     SNAPSHOT_STATES,
     Transition,
@@ -35,9 +31,20 @@ from autograder.suites.support.scripted_group import (
     install_snapshot,
     pause,
 )
-from autograder.suites.support.scripts import log_step
-from autograder.suites.support.stalls import end_after_stall
-from autograder.testing import (
+from autograder.suites.support.operations.requests import (
+    OK,
+    Outcome,
+    Request,
+    RequestFailed,
+    describe,
+    invoke,
+)
+from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.suites.support.own_layers.repeats import on_own_layers, uses_own_layers
+from autograder.suites.support.scenarios.pauses import pause_points
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.suites.support.stores.appends import check_appends, unique
+from autograder.testkit import (
     Cluster,
     Message,
     Session,

@@ -7,21 +7,23 @@ import math
 from collections.abc import Awaitable, Callable, Sequence
 
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.counting import check_counter
-from autograder.suites.replicated.races import SNAPSHOT_RACES, run_races
-from autograder.suites.replicated.scenarios import SCENARIOS, backlog_commits, create_key
-from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, KVGroup, start_kv
-from autograder.suites.replicated.store_walks import walk_servers
-from autograder.suites.support.fake_raft import Server
-from autograder.suites.support.requests import (
-    MISMATCH,
-    MISSING,
-    OK,
-    REPLY_LIMIT,
-    UNAVAILABLE,
-    Request,
+from autograder.suites.replicated.harness.services import (
+    MAX_LOG,
+    PADDING,
+    RETRY_LIMIT,
+    KVGroup,
+    start_kv,
 )
-from autograder.suites.support.scripted_group import (
+from autograder.suites.replicated.scenarios.counting import check_counter
+from autograder.suites.replicated.scenarios.races import SNAPSHOT_RACES, run_races
+from autograder.suites.replicated.scenarios.reply_rules import (
+    SCENARIOS,
+    backlog_commits,
+    create_key,
+)
+from autograder.suites.replicated.scenarios.store_walks import walk_servers
+from autograder.suites.support.groups.fake_raft import Server
+from autograder.suites.support.groups.scripted_group import (
     LOG_STATES,
     SNAPSHOT_STATES,
     hand_over,
@@ -29,7 +31,15 @@ from autograder.suites.support.scripted_group import (
     restart_from_snapshot,
     stay,
 )
-from autograder.testing import Cluster, cases, enforces, optional, points, variants
+from autograder.suites.support.operations.requests import (
+    MISMATCH,
+    MISSING,
+    OK,
+    REPLY_LIMIT,
+    UNAVAILABLE,
+    Request,
+)
+from autograder.testkit import Cluster, cases, enforces, optional, points, variants
 
 # keys and values
 _UNUSUAL_STRINGS = ("", "a\nb", "a\tb", " a", '"a"', "a: b, c", "1", "null", "\u00e4\u2028")

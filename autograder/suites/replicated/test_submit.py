@@ -5,15 +5,15 @@ The test controls the log. Most tests run the `scenarios` in every state that ne
 
 from __future__ import annotations
 
-from autograder.suites.replicated import scenarios
-from autograder.suites.replicated.contracts import check_store_contract
-from autograder.suites.replicated.races import LOG_RACES, run_races
-from autograder.suites.replicated.scenarios import MAX_COMMIT_DELAY, Scenario
-from autograder.suites.replicated.services import KVGroup, start_kv
-from autograder.suites.replicated.store_walks import walk_servers
-from autograder.suites.support.requests import MISMATCH, MISSING, OK, UNAVAILABLE
-from autograder.suites.support.scripted_group import LOG_STATES
-from autograder.testing import Cluster, cases, enforces, points
+from autograder.suites.replicated.checks import check_store_contract
+from autograder.suites.replicated.harness.services import KVGroup, start_kv
+from autograder.suites.replicated.scenarios import reply_rules
+from autograder.suites.replicated.scenarios.races import LOG_RACES, run_races
+from autograder.suites.replicated.scenarios.reply_rules import MAX_COMMIT_DELAY, Scenario
+from autograder.suites.replicated.scenarios.store_walks import walk_servers
+from autograder.suites.support.groups.scripted_group import LOG_STATES
+from autograder.suites.support.operations.requests import MISMATCH, MISSING, OK, UNAVAILABLE
+from autograder.testkit import Cluster, cases, enforces, points
 
 
 async def _in_every_state(group: KVGroup, *scripts: Scenario) -> None:
@@ -33,8 +33,8 @@ async def test_put_waits_for_its_entry(cluster: Cluster) -> None:
     """
     # This is the first test that students pass, so it needs only one successful put on a fresh
     # server.
-    group, put = await start_kv(cluster), scenarios.Planned(("put", "x", "a", 0), OK)
-    await scenarios.wait_for_entries(group, [put], MAX_COMMIT_DELAY)
+    group, put = await start_kv(cluster), reply_rules.Planned(("put", "x", "a", 0), OK)
+    await reply_rules.wait_for_entries(group, [put], MAX_COMMIT_DELAY)
     await group.catch_up(await group.follower())
 
 
@@ -43,8 +43,8 @@ async def test_put_waits_for_its_entry(cluster: Cluster) -> None:
 async def test_get_waits_for_its_entry(cluster: Cluster) -> None:
     """A get goes through the log too, and sees every put that precedes it in the log."""
     group = await start_kv(cluster)
-    await scenarios.gets_wait(group, MAX_COMMIT_DELAY)
-    await _in_every_state(group, scenarios.gets_wait)
+    await reply_rules.gets_wait(group, MAX_COMMIT_DELAY)
+    await _in_every_state(group, reply_rules.gets_wait)
 
 
 @points(3)
@@ -59,14 +59,14 @@ async def test_follower_does_nothing(cluster: Cluster) -> None:
         )
     await group.elect(server)
     await group.expect(("get", "x"), MISSING, because="its only put ended with Unavailable")
-    await _in_every_state(group, scenarios.follower_rejects)
+    await _in_every_state(group, reply_rules.follower_rejects)
 
 
 @points(5)
 @enforces(2)
 async def test_another_command_at_its_index(cluster: Cluster) -> None:
     """A client never gets the result of a different command that a new leader commits at the same index."""
-    await _in_every_state(await start_kv(cluster), scenarios.entries_are_replaced)
+    await _in_every_state(await start_kv(cluster), reply_rules.entries_are_replaced)
 
 
 @points(5)
@@ -74,10 +74,12 @@ async def test_another_command_at_its_index(cluster: Cluster) -> None:
 async def test_deposed_server_does_not_know(cluster: Cluster) -> None:
     """A server that loses leadership replies to all waiting clients with Deposed within 1 s."""
     group = await start_kv(cluster)
-    await scenarios.leader_is_deposed(group, seconds=5.0)
-    await _in_every_state(group, scenarios.leader_is_deposed, scenarios.entries_outlive_the_term)
-    await scenarios.deposed_under_load(group)
-    await scenarios.deposed_after_an_outage(group)
+    await reply_rules.leader_is_deposed(group, seconds=5.0)
+    await _in_every_state(
+        group, reply_rules.leader_is_deposed, reply_rules.entries_outlive_the_term
+    )
+    await reply_rules.deposed_under_load(group)
+    await reply_rules.deposed_after_an_outage(group)
     await run_races(group, LOG_RACES)
 
 
@@ -85,7 +87,7 @@ async def test_deposed_server_does_not_know(cluster: Cluster) -> None:
 @enforces(2, 4)
 async def test_deposed_and_elected_again(cluster: Cluster) -> None:
     """A server that is reelected in a later term stops waiting for the entries of its earlier term."""
-    await _in_every_state(await start_kv(cluster), scenarios.leader_is_reelected)
+    await _in_every_state(await start_kv(cluster), reply_rules.leader_is_reelected)
 
 
 @points(5)
@@ -96,9 +98,9 @@ async def test_each_gets_its_own_answer(cluster: Cluster) -> None:
     This holds for hundreds of waiting requests, and in any sequence of elections and restarts.
     """
     group = await start_kv(cluster)
-    await _in_every_state(group, scenarios.each_gets_its_result)
+    await _in_every_state(group, reply_rules.each_gets_its_result)
     await walk_servers(group, 10, exact_reads=True)
-    await scenarios.backlog_commits(group)
+    await reply_rules.backlog_commits(group)
 
 
 @points(3)
@@ -109,7 +111,7 @@ async def test_refusals_are_answers(cluster: Cluster) -> None:
     For any sequence of gets and puts, the results and errors are those of lab `kv`.
     """
     group = await start_kv(cluster)
-    await _in_every_state(group, scenarios.rejections_change_nothing)
+    await _in_every_state(group, reply_rules.rejections_change_nothing)
     await check_store_contract(group)
 
 

@@ -1,7 +1,7 @@
 """The rules of the `shards` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import INVARIANTS
-from autograder.testing import Kind, Requirement, Rule
+from autograder.base.failure import INVARIANTS
+from autograder.testkit import Kind, Requirement, Rule
 
 MOVE = Rule("shards", "How a shard moves", section="How a shard moves")
 BALANCE = Rule("shards", "Balance", 1)

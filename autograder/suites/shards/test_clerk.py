@@ -6,7 +6,7 @@ import asyncio
 from functools import partial
 
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.clerk_harness import (
+from autograder.suites.shards.harness.clerks import (
     FAILOVER_LIMIT,
     FIND_LIMIT,
     IN_FLIGHT,
@@ -15,13 +15,13 @@ from autograder.suites.shards.clerk_harness import (
     Kind,
     start,
 )
-from autograder.suites.shards.clerk_walk import RoutingWalk, check_clerk_contract
-from autograder.suites.shards.configs import SHARDS, Config
-from autograder.suites.shards.outages import await_backoff, outlast
-from autograder.suites.support.requests import MISMATCH, MISSING, OK, invoke
-from autograder.suites.support.store_models import TEXTS
-from autograder.suites.support.walks import run_walks
-from autograder.testing import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
+from autograder.suites.shards.harness.configs import SHARDS, Config
+from autograder.suites.shards.harness.outages import await_backoff, outlast
+from autograder.suites.shards.scenarios.clerk_walk import RoutingWalk, check_clerk_contract
+from autograder.suites.support.operations.requests import MISMATCH, MISSING, OK, invoke
+from autograder.suites.support.scenarios.walks import run_walks
+from autograder.suites.support.stores.store_models import TEXTS
+from autograder.testkit import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
 
 GET, _PUT = Kind(True, "get", (), ("a", 1)), Kind(True, "put", ("b", 1), OK)
 _KINDS = {

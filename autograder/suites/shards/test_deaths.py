@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.shards.deployment import Deployment, deploy
+from autograder.suites.shards.harness.deployment import Deployment, deploy
 from autograder.suites.shards.test_moves import join_initial_groups
-from autograder.suites.support.own_layers import on_own_layers
-from autograder.testing import Cluster, Event, Member, SessionLost, enforces, points
+from autograder.suites.support.own_layers.repeats import on_own_layers
+from autograder.testkit import Cluster, Event, Member, SessionLost, enforces, points
 
 # seconds for clients to write to the moved shards before the next controller starts
 _WRITE_TIME = 0.3

@@ -8,18 +8,18 @@ from functools import partial
 from string import ascii_uppercase
 
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import SHARDS, Config
-from autograder.suites.shards.controller_harness import CHANGE_LIMIT, STEPS, ControllerHarness
-from autograder.suites.shards.outages import await_backoff, outlast
-from autograder.suites.support.fake_store import (
+from autograder.suites.shards.harness.configs import SHARDS, Config
+from autograder.suites.shards.harness.controllers import CHANGE_LIMIT, STEPS, ControllerHarness
+from autograder.suites.shards.harness.outages import await_backoff, outlast
+from autograder.suites.support.operations.requests import OK
+from autograder.suites.support.stores.fake_store import (
     HandledRequest,
     Policy,
     ReplyMode,
     no_faults,
     unreliable,
 )
-from autograder.suites.support.requests import OK
-from autograder.testing import Cluster, Member, Message, cases, enforces, pairwise, points, variants
+from autograder.testkit import Cluster, Member, Message, cases, enforces, pairwise, points, variants
 
 _MANY_GROUPS = ascii_uppercase[: SHARDS + 1]  # one more group than there are shards
 _LONG_OUTAGE = 20.0  # seconds for which a group is down

@@ -8,18 +8,18 @@ from contextlib import asynccontextmanager
 from random import Random
 
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.controller_harness import CHANGE_LIMIT, ControllerHarness
-from autograder.suites.shards.controller_walk import GROUPS, OPPOSITE, ControllerWalk
-from autograder.suites.shards.deployment import deploy
+from autograder.suites.shards.harness.controllers import CHANGE_LIMIT, ControllerHarness
+from autograder.suites.shards.harness.deployment import deploy
+from autograder.suites.shards.scenarios.controller_walk import GROUPS, OPPOSITE, ControllerWalk
 from autograder.suites.shards.test_mover import groups_after, maybe_at_first
 from autograder.suites.shards.test_moves import join_initial_groups
-from autograder.suites.support.fake_store import unreliable
-from autograder.suites.support.own_layers import on_own_layers
-from autograder.suites.support.pauses import PausePoint, pause_points
-from autograder.suites.support.requests import OK
-from autograder.suites.support.scripts import log_step, script
-from autograder.suites.support.walks import run_walks
-from autograder.testing import Cluster, Member, cases, enforces, points, variants
+from autograder.suites.support.operations.requests import OK
+from autograder.suites.support.own_layers.repeats import on_own_layers
+from autograder.suites.support.scenarios.pauses import PausePoint, pause_points
+from autograder.suites.support.scenarios.scripts import log_step, script
+from autograder.suites.support.scenarios.walks import run_walks
+from autograder.suites.support.stores.fake_store import unreliable
+from autograder.testkit import Cluster, Member, cases, enforces, points, variants
 
 _SEQUELS = {
     "another controller finishes it": "",

@@ -11,14 +11,14 @@ from random import Random
 
 from autograder.cluster.network_profile import NetworkProfile
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import key_in
-from autograder.suites.shards.deployment import Deployment, deploy
-from autograder.suites.support.fake_store import unreliable
-from autograder.suites.support.group import LOSSY_OPERATION_LIMIT, Group, Workload
-from autograder.suites.support.own_group import watch_rsm
-from autograder.suites.support.own_layers import on_own_layers, uses_own_layers
-from autograder.suites.support.stalls import end_after_stall
-from autograder.testing import Cluster, Message, enforces, fallback, optional, points, rules
+from autograder.suites.shards.harness.configs import key_in
+from autograder.suites.shards.harness.deployment import Deployment, deploy
+from autograder.suites.support.groups.group import LOSSY_OPERATION_LIMIT, Group, Workload
+from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.suites.support.own_layers.own_group import watch_rsm
+from autograder.suites.support.own_layers.repeats import on_own_layers, uses_own_layers
+from autograder.suites.support.stores.fake_store import unreliable
+from autograder.testkit import Cluster, Message, enforces, fallback, optional, points, rules
 
 _OWN = Path(__file__).parent / "apps" / "own.py"
 _STEPS = "freeze", "install", "delete"

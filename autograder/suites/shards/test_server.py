@@ -8,9 +8,8 @@ from __future__ import annotations
 from functools import partial
 
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import SHARDS, key_in
-from autograder.suites.shards.moving_shard import check_late_step, check_old_clients
-from autograder.suites.shards.scripted import (
+from autograder.suites.shards.harness.configs import SHARDS, key_in
+from autograder.suites.shards.harness.scripted import (
     NO_FAULTS,
     RETRYABLE,
     Get,
@@ -21,13 +20,15 @@ from autograder.suites.shards.scripted import (
     conditions,
     start_groups,
 )
-from autograder.suites.shards.server_walk import WALKS, Faults, StoreWalk, walk_shards
-from autograder.suites.support import scripted_group, store_models
+from autograder.suites.shards.scenarios.moving_shard import check_late_step, check_old_clients
+from autograder.suites.shards.scenarios.server_walk import WALKS, Faults, StoreWalk, walk_shards
+from autograder.suites.support.explanations.raft_calls import excerpt
+from autograder.suites.support.groups import scripted_group
 from autograder.suites.support.marks import needs_processes
-from autograder.suites.support.raft_calls import excerpt
-from autograder.suites.support.requests import MISMATCH, MISSING, OK, WRONG_GROUP
-from autograder.suites.support.walks import run_walks
-from autograder.testing import Cluster, cases, enforces, points, variants
+from autograder.suites.support.operations.requests import MISMATCH, MISSING, OK, WRONG_GROUP
+from autograder.suites.support.scenarios.walks import run_walks
+from autograder.suites.support.stores import store_models
+from autograder.testkit import Cluster, cases, enforces, points, variants
 
 _LONG_STRING = 20_000  # characters of a key or a value
 _MAX_SNAPSHOT = 5_000  # limit on a snapshot's characters once the long keys and values are deleted

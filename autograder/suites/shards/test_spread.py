@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from autograder.suites.shards.assignments import random_changes
-from autograder.testing import Cluster, enforces, points
+from autograder.suites.shards.checks.assignments import random_changes
+from autograder.testkit import Cluster, enforces, points
 
 
 @points(4)

@@ -1,6 +1,6 @@
 """The rules of the `storage` handout, and the requirements that the suite's checks cite."""
 
-from autograder.testing import Kind, Requirement, Rule
+from autograder.testkit import Kind, Requirement, Rule
 
 VERSIONS = Rule("storage", "Versions", 1)
 THE_FILE = Rule("storage", "The file", 2)

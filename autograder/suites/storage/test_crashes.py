@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from autograder.suites.storage import crash_checks
-from autograder.suites.storage.crash_loop import CrashLoop
-from autograder.suites.storage.in_node import start_storage
-from autograder.testing import Cluster, enforces, points
+from autograder.suites.storage.checks import crash_checks
+from autograder.suites.storage.harness.in_node import start_storage
+from autograder.suites.storage.scenarios.crash_loop import CrashLoop
+from autograder.testkit import Cluster, enforces, points
 
 
 @points(8)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.conformance import (
+from autograder.suites.storage.checks.conformance import (
     Entry,
     describe_outcome,
     error_of,
@@ -13,20 +13,20 @@ from autograder.suites.storage.conformance import (
     must_open,
     put,
 )
-from autograder.suites.storage.crash_simulation import (
+from autograder.suites.storage.checks.crash_simulation import (
     describe_unsynced,
     power_failures,
     record_steps,
 )
-from autograder.suites.storage.in_node import FAILED, NodeStorage, set_fault, start_storage
-from autograder.suites.storage.json_file import (
+from autograder.suites.storage.checks.json_file import (
     FILE,
     check_complete,
     content_of,
     disk_with,
     text_of,
 )
-from autograder.testing import Cluster, Requirement, SimulatedDisk, enforces, points
+from autograder.suites.storage.harness.in_node import FAILED, NodeStorage, set_fault, start_storage
+from autograder.testkit import Cluster, Requirement, SimulatedDisk, enforces, points
 from labs.node import KeyDoesNotExist, RPCError, Unavailable
 
 OLD, NEW = {"k": Entry("one", 1)}, {"k": Entry("two", 2)}

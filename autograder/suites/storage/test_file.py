@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.conformance import (
+from autograder.suites.storage.checks.conformance import (
     TEXTS,
     Entry,
     describe_outcome,
@@ -11,15 +11,14 @@ from autograder.suites.storage.conformance import (
     expect_items,
     must_open,
 )
-from autograder.suites.storage.crash_simulation import (
+from autograder.suites.storage.checks.crash_simulation import (
     power_failures,
     random_puts,
     record_crash_points,
     record_steps,
     states_of,
 )
-from autograder.suites.storage.in_node import DAMAGED, set_fault, start_storage
-from autograder.suites.storage.json_file import (
+from autograder.suites.storage.checks.json_file import (
     FILE,
     check_complete,
     content_of,
@@ -28,8 +27,9 @@ from autograder.suites.storage.json_file import (
     problem_with,
     text_of,
 )
-from autograder.suites.storage.service import start_server
-from autograder.testing import Cluster, Member, enforces, points
+from autograder.suites.storage.harness.in_node import DAMAGED, set_fault, start_storage
+from autograder.suites.storage.scenarios.service import start_server
+from autograder.testkit import Cluster, Member, enforces, points
 from labs.node import Disk, KeyDoesNotExist
 
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.service import start_service
-from autograder.testing import Cluster, enforces, points
+from autograder.suites.storage.scenarios.service import start_service
+from autograder.testkit import Cluster, enforces, points
 
 
 @points(3)

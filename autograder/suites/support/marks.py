@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from autograder.base.verdict import NEEDS_PROCESSES
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
-from autograder.verdict import NEEDS_PROCESSES
 
 # Other hosts cannot stop a node in a blocking call, or before it changes a shared file.
 needs_crash_points = pytest.mark.skipif(

@@ -4,8 +4,8 @@ The monitors stop a half-applied commit at its first wrong message, so a failure
 numbered rule that the message breaks.
 """
 
-from autograder.failure import INVARIANTS
-from autograder.testing import Kind, Requirement, Rule
+from autograder.base.failure import INVARIANTS
+from autograder.testkit import Kind, Requirement, Rule
 
 VOTES = Rule("twopc", "Votes", 1)
 READS_AND_WRITES = Rule("twopc", "Reads and writes", 2)

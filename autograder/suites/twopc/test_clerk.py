@@ -6,19 +6,19 @@ import asyncio
 from contextlib import nullcontext
 from typing import Any
 
+from autograder.base.error_codes import error_name
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of
-from autograder.error_codes import error_name
 from autograder.report.diagram_input import decode_body
-from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.twopc import harness
+from autograder.suites.support.operations.endpoints import error_body, send_reply
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.exchanges import at_clerk
-from autograder.suites.twopc.harness import lose, start_clerks
-from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, group_of_key, group_of_server
-from autograder.suites.twopc.monitor import SLACK, Monitor
-from autograder.testing import (
+from autograder.suites.twopc.checks.ledger import COORDINATOR, GROUPS, group_of_key, group_of_server
+from autograder.suites.twopc.checks.monitor import SLACK, Monitor
+from autograder.suites.twopc.explanations.exchanges import at_clerk
+from autograder.suites.twopc.harness import nodes
+from autograder.suites.twopc.harness.nodes import lose, start_clerks
+from autograder.testkit import (
     Cluster,
     Event,
     Message,
@@ -66,7 +66,7 @@ class _Servers:
         cluster.trace.diagnoses.append(self._with_requests)
         for group in (COORDINATOR, *GROUPS):
             role = "coordinator" if group == COORDINATOR else "participant"
-            for server in harness.server_names(group, replicas):
+            for server in nodes.server_names(group, replicas):
                 cluster.attach(server, self._on_request)
                 cluster.trace.names[server] = f"scripted {role}"
 
@@ -201,7 +201,7 @@ class _Servers:
     async def must_retry(self, call: asyncio.Future[None], name: str, seconds: float) -> None:
         """Require that a call that can get no reply stays pending, and that it keeps asking."""
         limit = _RETURN_LIMIT + SLACK
-        asks = await harness.keeps_sending(self.cluster, lambda: self.last_request, seconds, limit)
+        asks = await nodes.keeps_sending(self.cluster, lambda: self.last_request, seconds, limit)
         if call.done():
             call.result()
             raise (req.TRUE_OUTCOME if name == "commit" else req.TRUE_VALUE).broken(
@@ -221,7 +221,7 @@ class _Servers:
         self._was_stalled = True
         # On a fast network, catching up on an hour of retries could exceed the limit on CPU time.
         with self.cluster.network.rule(rules.delay(0.01, 0.01)):
-            await harness.wait_an_hour(self.cluster, clerk.member, steps)
+            await nodes.wait_an_hour(self.cluster, clerk.member, steps)
             await self.must_retry(call, name, 5)
 
 

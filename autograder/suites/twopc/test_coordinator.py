@@ -8,13 +8,13 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager, nullco
 from functools import partial
 
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.requests import DEPOSED
+from autograder.suites.support.operations.requests import DEPOSED
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.deviations import Stage
-from autograder.suites.twopc.harness import in_time, keeps_sending, lose, wait_an_hour
-from autograder.suites.twopc.ledger import DECISIONS, Transaction, focus
-from autograder.suites.twopc.monitor import RELEASE_LIMIT, SLACK
-from autograder.suites.twopc.scripted_peers import (
+from autograder.suites.twopc.checks.deviations import Stage
+from autograder.suites.twopc.checks.ledger import DECISIONS, Transaction, focus
+from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT, SLACK
+from autograder.suites.twopc.harness.nodes import in_time, keeps_sending, lose, wait_an_hour
+from autograder.suites.twopc.harness.scripted_peers import (
     OUTCOMES,
     PROMPT,
     REPLY_LIMIT,
@@ -23,7 +23,7 @@ from autograder.suites.twopc.scripted_peers import (
     Shape,
     start,
 )
-from autograder.testing import (
+from autograder.testkit import (
     GAPS,
     Cluster,
     First,

@@ -5,31 +5,35 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
-from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.support.own_layers.repeats import on_own_layers
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc import scripted_coordinator, scripted_peers
-from autograder.suites.twopc.backlog import recover_backlog, restart_from_snapshot, restart_twice
-from autograder.suites.twopc.crash_points import (
+from autograder.suites.twopc.checks.deviations import Stage
+from autograder.suites.twopc.checks.ledger import DECISIONS, Transaction
+from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT
+from autograder.suites.twopc.harness import scripted_coordinator, scripted_peers
+from autograder.suites.twopc.harness.deployment import deploy
+from autograder.suites.twopc.harness.group import SteeredGroup
+from autograder.suites.twopc.harness.nodes import INVARIANTS, lose
+from autograder.suites.twopc.harness.scripted_coordinator import ScriptedCoordinator
+from autograder.suites.twopc.harness.scripted_peers import PROMPT, ScriptedPeers
+from autograder.suites.twopc.scenarios.backlog import (
+    recover_backlog,
+    restart_from_snapshot,
+    restart_twice,
+)
+from autograder.suites.twopc.scenarios.crash_points import (
     RESTART,
     crash_everywhere,
     silence_after_restart,
     vote_during_recovery,
 )
-from autograder.suites.twopc.deployment import deploy
-from autograder.suites.twopc.deviations import Stage
-from autograder.suites.twopc.group import SteeredGroup
-from autograder.suites.twopc.harness import INVARIANTS, lose
-from autograder.suites.twopc.ledger import DECISIONS, Transaction
-from autograder.suites.twopc.monitor import RELEASE_LIMIT
-from autograder.suites.twopc.scenarios import (
+from autograder.suites.twopc.scenarios.whole_store import (
     READ_LIMIT,
     inject_random_fault,
     must_block,
     strand_transaction,
 )
-from autograder.suites.twopc.scripted_coordinator import ScriptedCoordinator
-from autograder.suites.twopc.scripted_peers import PROMPT, ScriptedPeers
-from autograder.testing import Cluster, cases, enforces, points
+from autograder.testkit import Cluster, cases, enforces, points
 
 _OUTAGE = 20.0  # seconds
 _WARM_UP, _TRANSACTIONS, _MAX_GROWTH = 10, 100, 200  # the last two are in rule 11

@@ -6,28 +6,32 @@ import asyncio
 from functools import partial
 
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.support.own_layers.repeats import on_own_layers
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc import scripted_peers
-from autograder.suites.twopc.backlog import crash_leader, elect_from_snapshot, recover_backlog
-from autograder.suites.twopc.crash_points import (
+from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT
+from autograder.suites.twopc.harness import scripted_peers
+from autograder.suites.twopc.harness.deployment import Deployment, deploy, read
+from autograder.suites.twopc.harness.nodes import INVARIANTS
+from autograder.suites.twopc.harness.scripted_peers import REPLY_LIMIT
+from autograder.suites.twopc.scenarios.backlog import (
+    crash_leader,
+    elect_from_snapshot,
+    recover_backlog,
+)
+from autograder.suites.twopc.scenarios.crash_points import (
     CRASH,
     CUT_OFF,
     REELECTION,
     crash_everywhere,
     depose_during_recovery,
 )
-from autograder.suites.twopc.deployment import Deployment, deploy, read
-from autograder.suites.twopc.harness import INVARIANTS
-from autograder.suites.twopc.monitor import RELEASE_LIMIT
-from autograder.suites.twopc.scenarios import (
+from autograder.suites.twopc.scenarios.whole_store import (
     READ_LIMIT,
     inject_random_fault,
     must_block,
     strand_transaction,
 )
-from autograder.suites.twopc.scripted_peers import REPLY_LIMIT
-from autograder.testing import Cluster, cases, enforces, fallback, optional, points
+from autograder.testkit import Cluster, cases, enforces, fallback, optional, points
 
 _SERVERS = 3
 _WARM_UP = 5.0  # seconds, so that a recovery that runs only at startup is over

@@ -8,15 +8,14 @@ from contextlib import nullcontext
 from functools import partial
 from typing import Any
 
-from autograder.error_codes import error_name
-from autograder.suites.support.fake_raft import Server
+from autograder.base.error_codes import error_name
+from autograder.suites.support.groups.fake_raft import Server
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.group import CATCH_UP
-from autograder.suites.twopc.harness import NOT_LEADER, in_time
-from autograder.suites.twopc.interleaving import Interleaving
-from autograder.suites.twopc.ledger import Transaction, focus
-from autograder.suites.twopc.scripted_coordinator import (
+from autograder.suites.twopc.checks.ledger import Transaction, focus
+from autograder.suites.twopc.harness.group import CATCH_UP
+from autograder.suites.twopc.harness.nodes import NOT_LEADER, in_time
+from autograder.suites.twopc.harness.scripted_coordinator import (
     FAULTS,
     NEVER_WRITTEN,
     Fault,
@@ -24,7 +23,8 @@ from autograder.suites.twopc.scripted_coordinator import (
     request,
     start,
 )
-from autograder.testing import GAPS, Cluster, cases, enforces, points, variants
+from autograder.suites.twopc.scenarios.interleaving import Interleaving
+from autograder.testkit import GAPS, Cluster, cases, enforces, points, variants
 from labs.node import RPCError
 
 _DECISIONS = {"the decision is Commit": True, "the decision is Abort": False}

@@ -7,13 +7,13 @@ from collections.abc import Awaitable, Sequence
 from random import Random
 from typing import TypeVar
 
-from autograder.error_codes import error_name
-from autograder.suites.support.own_layers import on_own_layers
+from autograder.base.error_codes import error_name
+from autograder.suites.support.own_layers.repeats import on_own_layers
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.deployment import Deployment, deploy, read
-from autograder.suites.twopc.harness import INVARIANTS, lose
-from autograder.suites.twopc.ledger import COORDINATOR, DECISIONS
-from autograder.testing import Cluster, Message, Session, cases, enforces, points, rules
+from autograder.suites.twopc.checks.ledger import COORDINATOR, DECISIONS
+from autograder.suites.twopc.harness.deployment import Deployment, deploy, read
+from autograder.suites.twopc.harness.nodes import INVARIANTS, lose
+from autograder.testkit import Cluster, Message, Session, cases, enforces, points, rules
 from labs.node import RPCError
 
 ResultT = TypeVar("ResultT")

@@ -29,7 +29,7 @@ backup.js      requests persistent storage, and reminds the reader to export
 dialog.js      opens a modal dialog
 
 Each lab has a page `workspace-LAB.html`. The first two challenges of `gossip` have their own, because a
-course reaches the others months later. The steps are those of `autograder/steps.py`:
+course reaches the others months later. The steps are those of `autograder/base/steps.py`:
 
 - A step begins with the page's paragraph marked `{.lessons}`, if any, which links to the chapters to read.
 - Its hints are the dropdowns "Hint: a question", "Hint: the idea" and "Hint: an outline".

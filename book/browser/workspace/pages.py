@@ -15,14 +15,14 @@ from string import Template
 import msgspec
 from bs4 import BeautifulSoup
 
-from autograder.catalog import LABS, SUITES, own_files
+from autograder.base.catalog import LABS, SUITES, own_files
+from autograder.base.main_path import MAIN_LABS, WARM_UP_PAGE, lab_label
+from autograder.base.sanitize import script_json
 from autograder.cluster.runner.decorators import Citation, citations_of, fallback_of
 from autograder.grading.tests import all_tests
-from autograder.main_path import MAIN_LABS, WARM_UP_PAGE, lab_label
 from autograder.play import stage
 from autograder.play.examples import example_path
 from autograder.play.replay import game_of, playable_labs
-from autograder.sanitize import script_json
 from book.browser.pack import SITE_DIRECTORY
 from book.browser.workspace.handout import anchors, render_handout, render_warm_up_handout
 from book.browser.workspace.steps import Step, ending_of, mode_switch_of, steps_of
@@ -190,7 +190,7 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
 
 
 def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
-    from autograder.suites.support.own_layers import LAYERS  # it imports pytest
+    from autograder.suites.support.own_layers.repeats import LAYERS  # it imports pytest
 
     lab = LABS[workspace.lab]
     listed = {test.name: test for test in all_tests(lab)}

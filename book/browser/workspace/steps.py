@@ -9,8 +9,8 @@ from urllib.parse import urljoin
 import msgspec
 from bs4 import BeautifulSoup, Tag
 
-from autograder import steps
-from autograder.catalog import LABS, LabError
+from autograder.base import steps
+from autograder.base.catalog import LABS, LabError
 
 _HEADINGS = ("h1", "h2", "h3", "h4")
 _ENDING = "finish-the-lab"  # the anchor of the section after a lab's steps

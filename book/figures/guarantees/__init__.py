@@ -19,7 +19,7 @@ from collections.abc import Mapping
 from types import ModuleType
 from typing import NamedTuple
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from book.figures.matrix import Cell, Fault, Part, Row, matrix, one_lab
 from book.figures.page import Figure
 

@@ -9,8 +9,8 @@ from typing import Literal, NamedTuple
 
 from autograder.cluster import Cluster
 from autograder.cluster.trace import Event
-from autograder.suites.raft.scripted_peers import as_dict
-from autograder.suites.raft.wire import RequestVote
+from autograder.suites.raft.harness.scripted_peers import as_dict
+from autograder.suites.raft.harness.wire import RequestVote
 from autograder.testing import FileAccess
 from book.figures.drawing import Canvas, Tone
 from book.figures.figure_8 import RAFT

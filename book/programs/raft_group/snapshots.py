@@ -6,8 +6,8 @@ import json
 from pathlib import Path
 
 from autograder.cluster import Cluster
-from autograder.suites.raft.scripted_peers import as_dict
-from autograder.suites.raft.wire import AppendEntries, Entry, InstallSnapshot
+from autograder.suites.raft.harness.scripted_peers import as_dict
+from autograder.suites.raft.harness.wire import AppendEntries, Entry, InstallSnapshot
 from book.figures.figure_8 import RAFT
 from book.figures.group import MEMBER
 from book.figures.page import Figure

@@ -8,9 +8,9 @@ from pathlib import Path
 
 from autograder.cluster import Cluster
 from autograder.cluster.trace import Event
-from autograder.suites.raft import wire
-from autograder.suites.raft.scripted_peers import as_dict
-from autograder.suites.raft.wire import AppendEntries, Vote
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.scripted_peers import as_dict
+from autograder.suites.raft.harness.wire import AppendEntries, Vote
 from book.figures.group import MEMBER, NAMES, listed
 from book.figures.guess import Option, guess
 from book.figures.logs import Entry, cells

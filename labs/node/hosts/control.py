@@ -62,7 +62,7 @@ class Ended(msgspec.Struct, array_like=True, tag=True):
 
 
 class Frame(msgspec.Struct, array_like=True, frozen=True):
-    """A frame of a traceback. `autograder.failure.Frame` describes the fields."""
+    """A frame of a traceback. `autograder.base.failure.Frame` describes the fields."""
 
     file: str
     line: int
@@ -82,7 +82,7 @@ class Link(enum.StrEnum):
 
 
 class Raised(msgspec.Struct, array_like=True):
-    """An exception of a chain. `autograder.failure.Raised` describes the fields."""
+    """An exception of a chain. `autograder.base.failure.Raised` describes the fields."""
 
     text: str
     frames: list[Frame]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import check
 from autograder.checkers.histories.entries import BadHistory, Entry, read_entries
 from autograder.checkers.histories.judge import first_wrong, judge, order
@@ -11,7 +12,6 @@ from autograder.checkers.histories.models import model_named, tidy
 from autograder.checkers.histories.operations import fixed, read_operations
 from autograder.checkers.transactions import judge_transactions
 from autograder.cli.check_output import diagram_page, lines_of
-from autograder.verdict import Verdict
 
 STORE = b"""\
 {:process 0, :type :invoke, :f :read, :value [:x nil], :node "n1"}

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.checkers.histories.judge import judge
 from autograder.checkers.search_space import SearchSpace
 from autograder.cli import check as command

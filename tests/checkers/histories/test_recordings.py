@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers.histories.judge import judge
-from autograder.verdict import Verdict
 from book.recordings import recorded
 from book.recordings.__main__ import PROGRAMS, main
 

@@ -6,10 +6,10 @@ import dataclasses
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import CasRegister, check
 from autograder.checkers.histories.judge import decide, judge
 from autograder.checkers.search import Search
-from autograder.verdict import Verdict
 from tests.checkers.etcd_logs import etcd_log
 
 LOGS = [etcd_log(seed).encode() for seed in range(40)]

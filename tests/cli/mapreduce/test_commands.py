@@ -16,7 +16,7 @@ import psutil
 import pytest
 from click.testing import CliRunner, Result
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cli.mapreduce.commands import mapreduce
 from autograder.cli.mapreduce.stress import HOSTS
 from labs.node.hosts import load

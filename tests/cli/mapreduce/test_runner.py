@@ -19,7 +19,7 @@ from typing import Any
 import psutil
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cli.mapreduce.solution import Solution
 from labs.node import Node
 from tests.cli.mapreduce.helpers import loaded, make_root, write_inputs

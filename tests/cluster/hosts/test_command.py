@@ -12,13 +12,13 @@ from pathlib import Path
 import psutil
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.hosts import command
 from autograder.cluster.hosts.base import ExitStatus
 from autograder.cluster.runner.runs import Outcome
 from autograder.testing import First
-from autograder.verdict import Verdict
 from labs.node import CallTimeout
 from tests.helpers import run_on, runner, write_root
 

@@ -6,9 +6,9 @@ import asyncio
 import gc
 from pathlib import Path
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.testing import Cluster
-from autograder.verdict import Verdict
 from labs.node import Disk
 from tests.helpers import run_on, write_root
 

@@ -22,7 +22,8 @@ from typing import Any, NoReturn
 import psutil
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.errors import MachineFault
 from autograder.cluster.hosts import machine, quotas, shared_directory, watchdog
@@ -32,7 +33,6 @@ from autograder.cluster.member import Member
 from autograder.cluster.runner.machine_trouble import ATTEMPTS
 from autograder.cluster.runner.runs import Outcome, Runner, Settings
 from autograder.cluster.sandbox import levels
-from autograder.verdict import Verdict
 from labs.node.hosts import confinement, limits, zygote
 from tests.helpers import runner, write_root
 

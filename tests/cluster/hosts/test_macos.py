@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 
 HOOK = Path(__file__).parent / "macos"
 

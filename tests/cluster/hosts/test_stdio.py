@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from labs.node.hosts.stdio import read_lines
 from tests.helpers import write_root
 

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.hosts.base import ExitStatus
-from autograder.verdict import Verdict
 from labs.node import CallTimeout
 from tests.helpers import run_on, runner, write_root
 

@@ -13,7 +13,7 @@ import errno
 import json
 import sys
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.testing import suite_of
 from tests.attacks.attacks import HERE, read, write, write_honest

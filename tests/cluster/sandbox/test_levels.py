@@ -12,13 +12,13 @@ from pathlib import Path
 import psutil
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.sandbox import SANDBOX_LEVELS, levels
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from labs.node.hosts import confinement
 from tests.attacks.attacks import clear_directory, write_honest
 from tests.attacks.readable_python import can_be_another_user

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.runner.grade_one import build_request
 from autograder.course.settings.course_toml import parse_settings
 from tests.grading.test_plugin import run_in_new_interpreter

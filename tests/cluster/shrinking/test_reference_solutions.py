@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.verdict import Verdict
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.helpers import runner
 from tests.mutants.mutants import SOLUTIONS
 from tests.tiers import sampled

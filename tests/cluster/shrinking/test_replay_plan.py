@@ -7,7 +7,7 @@ from random import Random
 import msgspec
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster import rules
 from autograder.cluster.network import decode_wire
 from autograder.cluster.plan_keys import RULE_DESCRIPTIONS, replay_key

@@ -7,12 +7,12 @@ from collections.abc import Callable
 
 import msgspec
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.runs import Outcome
 from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.cluster.shrinking.search import Candidate, Search, cost_of
 from autograder.cluster.trace import Message, Trace
-from autograder.verdict import Verdict
 
 WHOLE = Plan({f"{n:06x}": () if n % 3 else (n,) for n in range(60)}, {0: tuple(range(40))})
 NEEDED = {"000007", "00001c"}

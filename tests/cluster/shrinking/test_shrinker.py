@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.runner.runs import seeds_for, shortest_failure
 from autograder.cluster.shrinking import search
 from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.testing import suite_of
-from autograder.verdict import Verdict
 from tests.helpers import runner
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 

@@ -12,7 +12,7 @@ import sys
 import pytest
 from click.testing import CliRunner
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.cli.checkoff import checkoff_command
 from autograder.cluster.runner.secret import FILE_VARIABLE, VARIABLE
 from autograder.course.checkoff import batch

@@ -7,7 +7,7 @@ import random
 
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY, own_files
+from autograder.base.catalog import GIVEN, REPOSITORY, own_files
 from autograder.course.checkoff.candidates import candidates
 from autograder.course.checkoff.mutations import Kind, Source
 from autograder.course.checkoff.probes import triggered, with_counter, with_probes

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.checkoff.pages import document, render_key, render_sheet
 from autograder.course.checkoff.questions import EXCERPT_LINES
 from autograder.course.checkoff.sheet import QUESTIONS, Evidence, Excerpt, Question, Sheet

@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.sanitize import MAX_SENTENCE
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.runner.decorators import fallback_of
 from autograder.course.checkoff.search import Search
@@ -17,7 +18,6 @@ from autograder.course.checkoff.sheet import QUESTIONS
 from autograder.course.checkoff.topics import question_inputs, read_topics
 from autograder.course.checkoff.worker import Request, generate
 from autograder.course.settings.grading_config import GradingConfig
-from autograder.sanitize import MAX_SENTENCE
 from autograder.testing import suite_of
 from tests.mutants import mutants
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.failure import Failure, Kind
 from autograder.cluster.runner.violation import mistake_then_symptom
 from autograder.course.checkoff import topics
 from autograder.course.errors import CourseError
-from autograder.failure import Failure, Kind
 from autograder.suites.mapreduce.requirements import ATOMIC_FILES, OWN_TEMPORARY
 
 LAB = LABS["mapreduce"]

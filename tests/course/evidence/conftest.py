@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cli import grade_class
 from autograder.course.files import hash_files
-from autograder.verdict import Verdict
 from tests.course.classes import result
 from tests.course.evidence.steps import CANVAS, configure
 from tests.course.term import write

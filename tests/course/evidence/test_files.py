@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.settings.course_toml import find_settings
 from tests.course.evidence.steps import (

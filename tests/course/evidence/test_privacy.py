@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.privacy import prepare_results
 from tests.course.evidence.steps import ALEE, BKIM, FLAWED, GOOD, collect, grade, run, zipped
 from tests.course.file_modes import open_to

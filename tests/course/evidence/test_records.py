@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.grades import doubts
 from autograder.course.grades.policy import Hold, Statement
 from autograder.course.lms.submission_writer import Writer

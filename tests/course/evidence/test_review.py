@@ -7,14 +7,14 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
+from autograder.base.failure import Failure, Kind
+from autograder.base.verdict import Verdict
 from autograder.cli import grade_class
 from autograder.course.files import hash_files
 from autograder.course.grades.final_grades import final_grades
 from autograder.course.runner.grade_one import build_partial_grade
-from autograder.failure import Failure, Kind
 from autograder.grading.tests import list_tests, undecided
-from autograder.verdict import Verdict
 from tests.course.classes import result
 from tests.course.evidence.steps import (
     BKIM,

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from click.testing import Result
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.lms import merging
 from autograder.course.submissions.students import collect_submission
 from tests.course.lms.imports import bring_in, imported, pack, rows_of, run_import

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.lms.download import opened
 from autograder.course.lms.gradebook import FinalGrade, plan
 from autograder.course.lms.platform_naming import blackboard

@@ -24,7 +24,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.lms.gradebook import FinalGrade, Plan, plan
 from autograder.course.lms.roster import people_in
 from autograder.course.lms.statuses import status_of

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
+from autograder.base.verdict import Verdict
 from autograder.cli.feedback import feedback_command
 from autograder.cli.marks import marks_command
 from autograder.course.files import hash_files
@@ -18,7 +19,6 @@ from autograder.course.grades.tables import Tables
 from autograder.course.runner.result_store import Record, ResultStore
 from autograder.course.settings.course_toml import CourseSettings, read_settings
 from autograder.course.submissions.students import collect_submission, list_students
-from autograder.verdict import Verdict
 from tests.course.classes import LOCK, result
 from tests.course.lms.imports import SAMPLES, bring_in, run_import
 from tests.helpers import write_root

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.cli.marks import marks_command
 from autograder.course.lms.columns import find_column
 from autograder.course.spreadsheets.csv_table import Table, parse_cells, read_table

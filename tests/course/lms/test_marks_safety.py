@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from click.testing import CliRunner, Result
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.cli.marks import marks_command
 from autograder.course.files import EMPTY_SUBMISSION_HASH, hash_files
 from autograder.course.runner.result_store import Record, ResultStore

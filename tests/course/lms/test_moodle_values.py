@@ -31,7 +31,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.lms.gradebook import FinalGrade, Plan, plan, save
 from autograder.course.lms.moodle_status import parse_status
 from autograder.course.lms.roster import people_in

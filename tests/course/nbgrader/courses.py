@@ -4,7 +4,7 @@ import csv
 import os
 import sys
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.grading.tests import list_tests
 from tests.course.classes import SOLVED
 from tests.course.clone import Clone

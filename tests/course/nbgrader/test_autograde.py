@@ -12,13 +12,13 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.verdict import TestVerdict, Verdict
 from autograder.course.nbgrader.feedback_html import clean_text, escape_all, preformatted
 from autograder.course.nbgrader.points import cell_points, is_undecided, score, verdicts_by_cell
 from autograder.course.runner.grade_one import build_partial_grade
 from autograder.course.settings.course_toml import parse_settings
 from autograder.course.submission_files import collect
-from autograder.verdict import TestVerdict, Verdict
 from tests.helpers import write_root
 
 LOCK = LABS["lock"]

@@ -2,7 +2,7 @@
 
 import csv
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.grading.tests import list_tests
 from tests.course.nbgrader.courses import DUE, join, scores, submit
 from tests.play.games import mutant_root

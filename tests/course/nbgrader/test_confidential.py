@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from tests.course.classes import SOLVED
 from tests.course.clone import Clone
 from tests.course.file_modes import open_to

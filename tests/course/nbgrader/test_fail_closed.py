@@ -5,7 +5,7 @@ import shutil
 import nbformat
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.course.clone import Clone
 from tests.course.nbgrader.courses import QUICK, append, join, open_page
 from tests.helpers import write_root

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.grading.selection import substitute_suites
 from autograder.grading.tests import sum_up
-from autograder.verdict import Verdict
 from tests.course.classes import make_grade, result
 from tests.helpers import write_root
 from tests.report.test_summary import STALLED, UNSAFE, verdict

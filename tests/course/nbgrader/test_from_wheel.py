@@ -9,7 +9,7 @@ import shutil
 import nbformat
 import pytest
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.grading.notebook.cells import file_id
 from tests.course.clone import Clone
 from tests.course.nbgrader.courses import DUE, TWO_DAYS_LATE, open_page, scores

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.course.classes import SOLVED
 from tests.helpers import write_root
 

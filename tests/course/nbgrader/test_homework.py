@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.course.clone import Clone
 from tests.course.nbgrader.test_generate_assignment import cell, own, region
 from tests.helpers import write_root

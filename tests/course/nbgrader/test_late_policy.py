@@ -5,7 +5,7 @@ import re
 import pytest
 from nbgrader.api import Gradebook
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.grades.final_grades import final_grades
 from autograder.course.settings.course_toml import SettingsError, read_settings
 from tests.course.nbgrader.courses import DUE, join, scores, submit

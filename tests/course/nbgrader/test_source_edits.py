@@ -5,7 +5,7 @@ import shutil
 import nbformat
 import pytest
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
 from autograder.course.nbgrader.source_edits import ignored_edits
 from autograder.course.settings.course_toml import CourseSettings, parse_settings
 from tests.course.clone import added

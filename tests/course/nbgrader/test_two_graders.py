@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from tests.course.classes import SOLVED
 from tests.course.clone import Clone
 from tests.course.nbgrader.courses import DUE, TEST, TWO_DAYS_LATE, append, join, scores

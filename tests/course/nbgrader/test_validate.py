@@ -12,12 +12,12 @@ import nbformat
 import pytest
 from nbformat.v4 import new_code_cell, new_notebook
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
+from autograder.base.verdict import TestVerdict, Verdict
 from autograder.course.nbgrader.validation import allow_slow_checks
 from autograder.grading.notebook.live_checks import wrap_failure
 from autograder.grading.notebook.ungraded_cells import skip_when_validating
 from autograder.report.failure_text import format_failure
-from autograder.verdict import TestVerdict, Verdict
 
 COMMAND = (
     "pytest ../mapreduce::test_values_stand_in_the_order_of_the_inputs --seed 3716651641371665164"

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import pytest
 from nbgrader.api import Gradebook
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.course.grades.graded_class import open_graded_class
 from autograder.course.grades.page_stamps import STAMP_START
 from autograder.course.settings.course_toml import read_settings

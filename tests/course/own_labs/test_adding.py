@@ -6,8 +6,8 @@ from unittest.mock import patch
 
 import pytest
 
-from autograder.catalog import LABS
-from autograder.own_labs import register, register_course
+from autograder.base.catalog import LABS
+from autograder.base.own_labs import register, register_course
 from tests.course.own_labs.steps import NEVER_FORGETS, contents, edit, run
 from tests.helpers import write_root
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.cli.stubs import stubs_command
 from autograder.course.stubs import MarkerError, StubsError, build, check, undeclared_files
 from autograder.grading.fingerprints import add_fingerprints, fingerprint

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.main_path import MAIN_LABS
+from autograder.base.steps import steps_of
 from autograder.course.stubs import StubsError, build
 from autograder.course.stubs.excerpts import select_clauses, select_rules
 from autograder.course.stubs.guidance import Guidance, guidance_in, with_mode
 from autograder.course.stubs.myst import cells_of
 from autograder.course.stubs.steps import find_steps, list_steps, render_rules
-from autograder.main_path import MAIN_LABS
-from autograder.steps import steps_of
 
 NOTEBOOK, HINTS, STEPS = Path("lab.ipynb"), Path("HINTS.md"), Path("steps.json")
 HANDOUT = """

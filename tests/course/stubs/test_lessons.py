@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.main_path import MAIN_LABS
 from autograder.course.stubs import StubsError
 from autograder.course.stubs.excerpts import select_rules
 from autograder.course.stubs.guidance import without_outlines
@@ -16,7 +17,6 @@ from autograder.course.stubs.notebook import pages_of
 from autograder.course.stubs.steps import RULES_DIRECTIVE
 from autograder.course.submission_files.notebooks import _cell_warnings
 from autograder.grading.notebook import cells
-from autograder.main_path import MAIN_LABS
 
 
 def notebook_of(lab: str) -> bytes:

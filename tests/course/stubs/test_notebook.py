@@ -10,7 +10,7 @@ from typing import Any
 import nbformat
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY, Lab
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY, Lab
 from autograder.course.stubs import StubsError, build, check
 from autograder.course.stubs.notebook import build_notebook, build_notebooks
 from autograder.grading.fingerprints import fingerprint

@@ -15,7 +15,7 @@ from bs4 import BeautifulSoup, Tag
 from markdown_it import MarkdownIt
 from nbconvert.filters.markdown_mistune import IPythonRenderer, MarkdownWithMath
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.course.stubs import StubsError
 from autograder.course.stubs.myst import cells_of, without_references
 from autograder.course.stubs.notebook import pages_of

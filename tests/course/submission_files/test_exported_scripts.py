@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
 from autograder.course.submission_files import collect
 from autograder.course.submission_files.notebooks import parse_exported_script
 from autograder.grading.notebook.cells import written_files

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from autograder.catalog import LABS, own_files
+from autograder.base.catalog import LABS, own_files
 from autograder.course.submission_files import collect
 from autograder.grading.file_names import lab_named, match_name, original_name
 from tests.course.submission_files.helpers import (

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
 from autograder.course.submission_files import Submission, collect, write
 from autograder.grading.source_text import declares_encoding, normalize
 from autograder.grading.validation import find_problems

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, own_files
+from autograder.base.catalog import LABS, own_files
 from autograder.course.submission_files import collect
 from autograder.grading.source_text import main_definition
 from tests.course.submission_files.helpers import (

@@ -2,7 +2,7 @@
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
 from autograder.course.submission_files import collect
 from tests.helpers import write_root
 

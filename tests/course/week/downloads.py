@@ -15,7 +15,7 @@ from pathlib import Path
 from zipfile import ZipFile, ZipInfo
 from zoneinfo import ZoneInfo
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from tests.course.classes import SOLVED
 from tests.course.whole_term.platforms import moodle_duration, touch, write_files
 from tests.mutants import mutants

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from tests.course import guide
 from tests.course.week.downloads import DOWNLOADED, STUDENTS, at
 from tests.course.week.test_week import GRADES, column, reuse_verdicts

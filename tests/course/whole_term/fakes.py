@@ -14,17 +14,17 @@ from zipfile import ZipFile, ZipInfo
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY, Lab
+from autograder.base.catalog import LABS, REPOSITORY, Lab
+from autograder.base.failure import Failure, Kind
+from autograder.base.verdict import Grade, LabVerdict, Provenance, TestVerdict, Verdict
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.files import hash_files
 from autograder.course.runner.grade_one import GradingResult, GradingStatus
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
-from autograder.failure import Failure, Kind
 from autograder.grading.provenance import suite_version
 from autograder.grading.source_text import handout_text
 from autograder.grading.tests import tests_by_module
-from autograder.verdict import Grade, LabVerdict, Provenance, TestVerdict, Verdict
 from tests.course.whole_term.model import POINTS, STUB, Run
 
 

@@ -11,7 +11,7 @@ from itertools import count, takewhile
 from typing import Any, NamedTuple
 from zoneinfo import ZoneInfo
 
-from autograder.catalog import LABS
+from autograder.base.catalog import LABS
 from autograder.grading.tests import list_tests
 
 STUDENTS = ("alee", "bkim", "cdiaz")

@@ -11,7 +11,7 @@ from types import SimpleNamespace
 import ipywidgets
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.grading.notebook import kernel, lab_directory, live_play
 from autograder.grading.notebook.play_widget import PlayWidget
 

@@ -26,7 +26,7 @@ from IPython.core.interactiveshell import InteractiveShell
 from IPython.utils.capture import capture_output
 from traitlets.config import Config
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
 from autograder.course.distribution import update
 from autograder.course.submission_files import collect
 from autograder.grading.notebook import file_sync

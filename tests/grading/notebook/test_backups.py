@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.base.catalog import GIVEN
 from autograder.grading.notebook.cell_record import add_to_history, back_up
 from autograder.grading.notebook.file_cells import take_stock
 

@@ -7,12 +7,12 @@ import sys
 
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.main_path import MAIN_LABS
 from autograder.cluster.hosts import watchdog
 from autograder.grading.notebook import demos
-from autograder.main_path import MAIN_LABS
-from autograder.suites.shards.harness import Caller
-from autograder.suites.support.versioned_clerk import Clerk
+from autograder.suites.shards.harness.groups import Caller
+from autograder.suites.support.clerks.versioned_clerk import Clerk
 from tests.helpers import write_root
 
 SOLUTIONS = REPOSITORY / "solutions"

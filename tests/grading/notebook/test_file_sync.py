@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.course.submission_files import collect
 from autograder.grading.notebook import cell_record, file_cells, file_sync
 from autograder.grading.notebook.conflict import FileConflict

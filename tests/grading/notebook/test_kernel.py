@@ -18,7 +18,7 @@ from jupyter_client.manager import KernelManager
 from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell, new_notebook
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.testing import suite_of
 from book.tooling.kernel_manager import UnixSocketKernelManager, socket_options
 from tests.course.nbgrader.courses import contents

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS
+from autograder.base.catalog import GIVEN, LABS
 from autograder.grading.notebook import lab_directory
 from autograder.grading.notebook.check_run import CannotCheck
 from autograder.grading.notebook.file_cells import labfile
@@ -62,7 +62,7 @@ def test_work_in_a_handout_is_not_copied_as_a_stub(tmp_path, monkeypatch):
     given = shutil.copytree(GIVEN / "kv", tmp_path / "handout/kv")
     (given / "server.py").write_text("MINE = 1\n")
     monkeypatch.setattr(lab_directory, "GIVEN", given.parent)
-    monkeypatch.setattr("autograder.catalog.GIVEN", given.parent)
+    monkeypatch.setattr("autograder.base.catalog.GIVEN", given.parent)
     open_lab("kv")
     assert (Path("clerk.py").exists(), Path("server.py").exists()) == (True, False)
 

@@ -13,14 +13,14 @@ from pathlib import Path
 import psutil
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY
+from autograder.base.verdict import TestVerdict, Verdict
 from autograder.grading.notebook import check_run, live_checks
 from autograder.grading.notebook.check_run import RunnerCrashed, RunnerProcess
 from autograder.grading.notebook.display import Failure, ResultsTable, TextScreen
 from autograder.grading.notebook.events import Checks, Decided, Event
 from autograder.grading.notebook.runner import SelectionError, select_tests
 from autograder.notebook import check
-from autograder.verdict import TestVerdict, Verdict
 from tests.helpers import write_root
 
 LAB = LABS["lock"]

@@ -10,7 +10,7 @@ import psutil
 import pytest
 from nbformat.v4 import new_code_cell, new_notebook
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.grading.notebook import kernel, lab_directory, play_process, play_session
 from autograder.grading.notebook.check_run import CannotCheck
 from autograder.notebook import check, play

@@ -2,7 +2,7 @@
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.grading.notebook import lab_directory, live_play, play_process
 from autograder.notebook import play
 from tests.grading.notebook.players import LOOP, student

@@ -8,7 +8,7 @@ import textwrap
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.grading.notebook import demos
 
@@ -132,7 +132,7 @@ def test_harness_still_returns_a_result_for_maybe(run):
 def test_maybe_is_caught_in_a_notebook_without_the_labs_directories(tmp_path):
     setup = """\
 import shutil
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.notebook import open_lab
 open_lab("kv")
 for name in ("clerk.py", "server.py"): shutil.copy(REPOSITORY / "solutions/kv" / name, name)

@@ -6,16 +6,16 @@ import re
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
-from autograder.failure import INVARIANTS, Failure, Kind, Rule
+from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.failure import INVARIANTS, Failure, Kind, Rule
+from autograder.base.verdict import TestVerdict as Result
+from autograder.base.verdict import Verdict
 from autograder.grading.notebook.check_run import CheckRun
 from autograder.grading.notebook.display import TextScreen
 from autograder.grading.notebook.events import Checks
 from autograder.grading.notebook.rule_help import find_help
 from autograder.grading.tests import tests_of as listed_in
 from autograder.report.failure_text import failure_fields
-from autograder.verdict import TestVerdict as Result
-from autograder.verdict import Verdict
 
 
 @pytest.mark.parametrize("lab", LABS)

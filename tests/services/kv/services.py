@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 import grpc
 from grpc import aio
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.kv.client import GrpcCaller, open_channel
 from autograder.services.kv.loss import RandomLoss
 from autograder.services.kv.messages import SERVICE

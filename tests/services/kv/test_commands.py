@@ -14,7 +14,7 @@ import grpc
 import pytest
 from click.testing import CliRunner, Result
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cli.kv import kv
 from autograder.services.kv.loss import RandomLoss
 from labs.node.hosts import load

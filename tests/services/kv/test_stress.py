@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from rich.console import Console
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
 from autograder.services.kv.loss import Losses
 from autograder.services.kv.stress.clerks import MISSING, Entry, Recorder, RecordingClerk
@@ -30,7 +31,6 @@ from autograder.services.kv.stress.result import (
     percentile,
 )
 from autograder.services.kv.stress.run import count_lost_writes
-from autograder.verdict import Verdict
 from labs.node import (
     CallTimeout,
     Crashed,

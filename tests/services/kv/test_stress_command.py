@@ -14,7 +14,7 @@ import psutil
 import pytest
 from click.testing import CliRunner, Result
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.cli.kv import kv
 from autograder.services.kv.stress.config import EXAMPLE, read_config
 from labs.node.hosts import load

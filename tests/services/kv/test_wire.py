@@ -11,7 +11,7 @@ import grpc
 import pytest
 from grpc import StatusCode, aio
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.kv.client import NO_PROXY, open_channel
 from autograder.services.kv.wire import generated, kv_pb2
 from autograder.services.kv.wire.__main__ import DIRECTORY

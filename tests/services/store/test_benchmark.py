@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.store.client import run_client
 from book.recordings import benchmark
 from book.recordings.etcd_clerk import decode, encode

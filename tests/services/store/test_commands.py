@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.store.demo import LOOPBACK, NAMES, Servers, running
 from labs.node.hosts.tcp import listen
 from tests.warm import run_module

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.checkers import Operation
 from autograder.services.store.client import run_client
 from autograder.services.store.demo import Demo, DemoFailed, Servers

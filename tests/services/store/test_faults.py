@@ -18,7 +18,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.store.client import ClientNode, fetch_statuses, find_leader, run_client
 from autograder.services.store.demo import LOOPBACK, NAMES, free_ports
 from autograder.services.store.identity import format_peers

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.store.client import fetch_statuses, find_leader, run_client
 from autograder.services.store.demo import LOOPBACK, Servers, free_ports, running
 from labs.node import Node

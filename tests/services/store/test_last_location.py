@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.store.errors import DirectoryRejected
 from autograder.services.store.identity import FILE, Identity
 from autograder.services.store.last_location import claim_location

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.kv.solution import BACKENDS
 from labs.node import Disk
 from labs.node.disk import FolderDisk

@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from autograder.suites.storage import conformance
-from autograder.suites.storage.conformance import CHECKS, SEMANTICS, Check, guarantee_of
-from autograder.suites.storage.in_process import OnDirectory
+from autograder.suites.storage.checks import conformance
+from autograder.suites.storage.checks.conformance import CHECKS, SEMANTICS, Check, guarantee_of
+from autograder.suites.storage.harness.in_process import OnDirectory
 from labs.node import RPCError
 from tests.suites.storage.backends import backend
 

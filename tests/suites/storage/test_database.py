@@ -10,12 +10,12 @@ from typing import Any
 
 import pytest
 
+from autograder.base.error_codes import MAYBE
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Outcome
-from autograder.error_codes import MAYBE
 from autograder.services.kv.solution import BACKENDS
-from autograder.suites.storage.in_node import APPS
-from autograder.verdict import Verdict
+from autograder.suites.storage.harness.in_node import APPS
 from labs.node import RPCError, Unavailable
 from tests.helpers import run_on
 from tests.suites.storage.backends import SOLUTIONS, open_on

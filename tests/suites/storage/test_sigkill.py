@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
-from autograder.suites.storage.sigkill import ServerConfig, kill_repeatedly
+from autograder.base.catalog import REPOSITORY
+from autograder.suites.storage.scenarios.sigkill import ServerConfig, kill_repeatedly
 from tests.helpers import write_root
 
 SOLUTIONS = str(REPOSITORY / "solutions")
@@ -87,7 +87,7 @@ def test_faulty_backend_is_detected(name: str, tmp_path: Path) -> None:
 def test_lost_puts_are_detected_even_if_the_machine_is_too_busy_for_the_uptime(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("autograder.suites.storage.sigkill._MAX_UPTIME", 0)
+    monkeypatch.setattr("autograder.suites.storage.scenarios.sigkill._MAX_UPTIME", 0)
     slow = """
         import time
         from storage.memory import MemoryStorage

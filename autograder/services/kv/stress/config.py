@@ -11,7 +11,7 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
-from autograder.text_files import decode_text, floats_to_ints
+from autograder.base.text_files import decode_text, floats_to_ints
 
 MAX_FILE_BYTES = 1 << 20
 EXAMPLE = Path(__file__).with_name("example.json")

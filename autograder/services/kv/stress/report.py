@@ -11,10 +11,10 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
+from autograder.base.verdict import Verdict
 from autograder.services.kv.stress.client import ClientStats, total_stats
 from autograder.services.kv.stress.result import Latency, Result
 from autograder.services.kv.stress.run import MAX_OPERATIONS, ProgressCallback
-from autograder.verdict import Verdict
 
 MAYBE_EXPLANATION = (
     "After a put at version v raises Maybe, the client reads the key. Its own value at version v + 1 "

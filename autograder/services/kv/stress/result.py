@@ -6,10 +6,10 @@ from collections.abc import Iterable, Sequence
 
 import msgspec
 
+from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
 from autograder.services.kv.loss import Losses
 from autograder.services.kv.stress.client import ClientStats
-from autograder.verdict import Verdict
 
 
 class Latency(msgspec.Struct):

@@ -14,7 +14,7 @@ from typing import IO, NamedTuple
 
 from grpc.aio import AioRpcError
 
-from autograder.catalog import REPOSITORY
+from autograder.base.catalog import REPOSITORY
 from autograder.services.kv.client import open_channel
 from autograder.services.kv.loss import Losses
 from autograder.services.kv.wire import generated, kv_pb2

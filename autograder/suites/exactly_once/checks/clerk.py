@@ -8,17 +8,15 @@ from collections.abc import Iterator
 from autograder.checkers import Operation
 from autograder.checkers.history import short
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.server_audit import OPERATIONS, arguments, describe_request
-from autograder.suites.support.cancellation import CANCELED
-from autograder.suites.support.last_requests import describe_requests
-from autograder.suites.support.wire import (
-    Body,
-    Call,
-    Mistake,
-    Wire,
-    is_pending,
+from autograder.suites.exactly_once.explanations.wrong_replies import (
+    OPERATIONS,
+    arguments,
+    describe_request,
 )
-from autograder.testing import Requirement
+from autograder.suites.support.clerks.cancellation import CANCELED
+from autograder.suites.support.explanations.last_requests import describe_requests
+from autograder.suites.support.explanations.wire import Body, Call, Mistake, Wire, is_pending
+from autograder.testkit import Requirement
 
 
 def numbering_mistakes(wire: Wire) -> Iterator[Mistake]:

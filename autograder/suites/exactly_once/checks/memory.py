@@ -7,10 +7,10 @@ from contextlib import asynccontextmanager
 from functools import partial
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.harness import Clerk, Store
-from autograder.suites.support.leaks import check_no_leak, long_string
-from autograder.suites.support.scripts import log_step
-from autograder.testing import Requirement
+from autograder.suites.exactly_once.harness.store import Clerk, Store
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.suites.support.stores.leaks import check_no_leak, long_string
+from autograder.testkit import Requirement
 
 _BURST = 500  # clerks whose requests arrive together
 

@@ -6,18 +6,10 @@ from itertools import chain
 
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.clerk_audit import call_mistakes, numbering_mistakes
-from autograder.suites.exactly_once.server_audit import server_mistakes
-from autograder.suites.support.last_requests import describe_requests
-from autograder.suites.support.requests import (
-    MISMATCH,
-    MISSING,
-    OLD_REQUEST,
-    RequestFailed,
-    is_result,
-)
-from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.suites.support.wire import (
+from autograder.suites.exactly_once.checks.clerk import call_mistakes, numbering_mistakes
+from autograder.suites.exactly_once.explanations.wrong_replies import server_mistakes
+from autograder.suites.support.explanations.last_requests import describe_requests
+from autograder.suites.support.explanations.wire import (
     Mistake,
     Wire,
     cites,
@@ -25,7 +17,15 @@ from autograder.suites.support.wire import (
     is_pending,
     most_serious,
 )
-from autograder.testing import Kind
+from autograder.suites.support.operations.requests import (
+    MISMATCH,
+    MISSING,
+    OLD_REQUEST,
+    RequestFailed,
+    is_result,
+)
+from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.testkit import Kind
 
 # The checks of results, which an earlier wrong reply may explain.
 _RESULTS = req.LINEARIZABLE, req.TAKES_EFFECT, req.SAME_RESULT, req.IGNORES_OLD, req.OLD_RESULT

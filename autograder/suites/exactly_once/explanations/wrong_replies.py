@@ -8,13 +8,9 @@ from typing import NamedTuple
 
 from autograder.checkers.history import format_call, short
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.support.requests import OLD_REQUEST
-from autograder.suites.support.wire import (
-    Body,
-    Mistake,
-    Wire,
-)
-from autograder.testing import Requirement
+from autograder.suites.support.explanations.wire import Body, Mistake, Wire
+from autograder.suites.support.operations.requests import OLD_REQUEST
+from autograder.testkit import Requirement
 
 OPERATIONS = ("get", "put", "append")
 

@@ -6,10 +6,10 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.suites.support import fake_clerk
-from autograder.suites.support.endpoints import error_body, send_reply
-from autograder.suites.support.requests import OLD_REQUEST
-from autograder.testing import Cluster, Member, Message, NodeFault
+from autograder.suites.support.clerks import fake_clerk
+from autograder.suites.support.operations.endpoints import error_body, send_reply
+from autograder.suites.support.operations.requests import OLD_REQUEST
+from autograder.testkit import Cluster, Member, Message, NodeFault
 from labs.node import CallTimeout, MalformedRequest
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 

@@ -5,24 +5,28 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable
 from contextlib import asynccontextmanager
-from pathlib import Path
 from typing import Any
 
+from autograder.base.catalog import SUITES
 from autograder.checkers import KeyValue, Operation
 from autograder.checkers.history import short
 from autograder.cluster.message_faults import describe_losses
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.causes import find_mistake
-from autograder.suites.exactly_once.clerk_audit import numbering_mistakes
-from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT, FakeServer, NumberingClerk
-from autograder.suites.support.appends import check_appends, unique
-from autograder.suites.support.clerks import ClerkHandle
-from autograder.suites.support.livelock import LivelockMonitor
-from autograder.suites.support.pending import operation_name
-from autograder.suites.support.rates import longest_gap, send_times
-from autograder.suites.support.symptoms import Symptom
-from autograder.suites.support.wire import Wire, explain_failures
-from autograder.testing import (
+from autograder.suites.exactly_once.checks.clerk import numbering_mistakes
+from autograder.suites.exactly_once.explanations.causes import find_mistake
+from autograder.suites.exactly_once.harness.fakes import (
+    OPERATION_TIMEOUT,
+    FakeServer,
+    NumberingClerk,
+)
+from autograder.suites.support.clerks.handle import ClerkHandle
+from autograder.suites.support.clerks.livelock import LivelockMonitor
+from autograder.suites.support.explanations.wire import Wire, explain_failures
+from autograder.suites.support.operations.pending import operation_name
+from autograder.suites.support.operations.rates import longest_gap, send_times
+from autograder.suites.support.stores.appends import check_appends, unique
+from autograder.suites.support.stores.symptoms import Symptom
+from autograder.testkit import (
     Cluster,
     First,
     InstalledRule,
@@ -36,8 +40,8 @@ from labs.node import RPCError
 
 SERVER = "exactly_once/server.py:Server"
 CLERK = "exactly_once/clerk.py:Clerk"
-CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"
-SERVERS = Path(__file__).parent / "apps" / "servers.py"
+CALLER = f"{SUITES}/exactly_once/apps/callers.py:Caller"
+SERVERS = SUITES / "exactly_once" / "apps" / "servers.py"
 FORGIVING, TIDY = f"{SERVERS}:Forgiving", f"{SERVERS}:Tidy"
 BATCH_TIMEOUT = 10.0  # seconds for all operations of `Store.at_once`, on a reliable network
 DELIVERY_TIME = 0.002  # seconds until all messages in flight have arrived

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.exactly_once.harness import start
-from autograder.testing import Cluster, no_faults, scenario
+from autograder.suites.exactly_once.harness.store import start
+from autograder.testkit import Cluster, no_faults, scenario
 
 
 @scenario("drop", "delay", "duplicate")

@@ -5,14 +5,14 @@ from __future__ import annotations
 import asyncio
 from random import Random
 
-from autograder.suites.exactly_once.harness import DELIVERY_TIME, Store
-from autograder.suites.support.endpoints import attach_client
-from autograder.suites.support.pending import operation_name
-from autograder.suites.support.requests import Outcome, Request, call, is_result
-from autograder.suites.support.server_walk import Sent, ServerWalk
-from autograder.suites.support.store_models import AppendModel
-from autograder.suites.support.walks import action, run_walks
-from autograder.testing import GAPS
+from autograder.suites.exactly_once.harness.store import DELIVERY_TIME, Store
+from autograder.suites.support.operations.endpoints import attach_client
+from autograder.suites.support.operations.pending import operation_name
+from autograder.suites.support.operations.requests import Outcome, Request, call, is_result
+from autograder.suites.support.scenarios.walks import action, run_walks
+from autograder.suites.support.stores.server_walk import Sent, ServerWalk
+from autograder.suites.support.stores.store_models import AppendModel
+from autograder.testkit import GAPS
 
 # Clerks and formats of client IDs, which a server might confuse if it shortens or joins them.
 _CLERKS = ("c1", "c2", "c3", "c4"), ("c1", "c11", "C1", "c1-1")

@@ -7,7 +7,7 @@ from typing import Any
 
 from autograder.maelstrom.services import SERVICES
 from autograder.suites.gossip import requirements as req
-from autograder.testing import Cluster, Member, Message, Requirement, Run, Violation
+from autograder.testkit import Cluster, Member, Message, Requirement, Run, Violation
 from labs.node import RPCError
 from labs.node.hosts.load import split_program
 

@@ -11,12 +11,12 @@ from autograder.checkers.explanations import at
 from autograder.maelstrom.topology import TOPOLOGIES
 from autograder.maelstrom.workloads.broadcast import READ
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.anomalies import crashes
-from autograder.suites.gossip.availability import call
-from autograder.suites.gossip.calls import Body, Call, calls_of
-from autograder.suites.gossip.contract import Contract
-from autograder.suites.gossip.observations import describe_spread
-from autograder.suites.support.scripts import log_step
+from autograder.suites.gossip.checks.availability import call
+from autograder.suites.gossip.checks.contract import Contract
+from autograder.suites.gossip.explanations.causes import crashes
+from autograder.suites.gossip.explanations.observations import describe_spread
+from autograder.suites.gossip.harness.calls import Body, Call, calls_of
+from autograder.suites.support.scenarios.scripts import log_step
 
 # The first messages of series. The handout gives no range, so they fit a record of ten characters.
 _STARTS = 0, 0, -1, 10, 1000, 2**31, 2**32, 2**33, -(10**8)

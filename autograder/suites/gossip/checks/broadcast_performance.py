@@ -7,8 +7,8 @@ from collections import Counter
 from autograder.checkers import Operation
 from autograder.maelstrom.latency import between_servers
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.anomalies import check_history
-from autograder.testing import Cluster, Run
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.testkit import Cluster, Run
 
 
 def check_performance(run: Run, messages: float, median: float, longest: float) -> None:

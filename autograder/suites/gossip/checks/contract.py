@@ -7,8 +7,8 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterable
 from random import Random
 
-from autograder.suites.gossip.calls import Body
-from autograder.testing import Cluster, Violation
+from autograder.suites.gossip.harness.calls import Body
+from autograder.testkit import Cluster, Violation
 from labs.node import RPCError
 
 # Twice the handout's deadline, which the scripts enforce. A run verifies its state many times, and

@@ -6,8 +6,8 @@ from random import Random
 
 from autograder.checkers.explanations import at
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.calls import Body, Call, calls_of
-from autograder.suites.gossip.contract import Contract
+from autograder.suites.gossip.checks.contract import Contract
+from autograder.suites.gossip.harness.calls import Body, Call, calls_of
 from labs.node import RPCError
 
 

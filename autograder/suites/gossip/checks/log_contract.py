@@ -9,12 +9,17 @@ from typing import Any
 
 from autograder.maelstrom.workloads.kafka import SEND_RPC
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.availability import call
-from autograder.suites.gossip.calls import Body, calls_of
-from autograder.suites.gossip.contract import Contract
-from autograder.suites.gossip.log_polls import POLL_LAG, diagnose_missing
-from autograder.suites.gossip.log_replies import POLL, check_listings, check_messages, stored_sends
-from autograder.suites.support.scripts import log_step
+from autograder.suites.gossip.checks.availability import call
+from autograder.suites.gossip.checks.contract import Contract
+from autograder.suites.gossip.checks.log_polls import POLL_LAG, diagnose_missing
+from autograder.suites.gossip.checks.log_replies import (
+    POLL,
+    check_listings,
+    check_messages,
+    stored_sends,
+)
+from autograder.suites.gossip.harness.calls import Body, calls_of
+from autograder.suites.support.scenarios.scripts import log_step
 
 # Keys that collide if a program joins them with a number, splits them or normalizes them.
 _KEYS = "k{}", "k{}0", "k{}1", "K{}", "k{}-0", "k{}_0", "k{}:0", "k{} é", "{}", "0{}", "committed"

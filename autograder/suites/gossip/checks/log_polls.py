@@ -7,10 +7,10 @@ from contextlib import suppress
 from typing import Any
 
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.anomalies import crashes
-from autograder.suites.gossip.availability import call
-from autograder.suites.gossip.calls import calls_of
-from autograder.testing import Cluster, Member, Requirement
+from autograder.suites.gossip.checks.availability import call
+from autograder.suites.gossip.explanations.causes import crashes
+from autograder.suites.gossip.harness.calls import calls_of
+from autograder.testkit import Cluster, Member, Requirement
 from labs.node import RPCError
 
 POLL_LAG = 3.0  # seconds after the last message until polls must return every message

@@ -8,17 +8,17 @@ from typing import Any
 
 from autograder.checkers.history import short
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.availability import call
-from autograder.suites.gossip.calls import Body, Call, calls_of
-from autograder.suites.gossip.contract import PATIENCE, Contract
-from autograder.suites.gossip.transaction_replies import (
+from autograder.suites.gossip.checks.availability import call
+from autograder.suites.gossip.checks.contract import PATIENCE, Contract
+from autograder.suites.gossip.checks.transaction_replies import (
     BURST_KEYS,
     Dependencies,
     check_serial,
     results_of,
 )
-from autograder.suites.support.scripts import log_step
-from autograder.testing import Cluster
+from autograder.suites.gossip.harness.calls import Body, Call, calls_of
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.testkit import Cluster
 from labs.node import RPCError
 
 _WIDE = 130  # keys of an unusually large transaction

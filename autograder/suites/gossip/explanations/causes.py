@@ -15,11 +15,11 @@ from autograder.checkers.explanations import at
 from autograder.checkers.finding import fail
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.availability import availability, program_of
-from autograder.suites.gossip.lost_additions import diagnose_count
-from autograder.suites.gossip.observations import describe_counts, describe_spread
-from autograder.suites.gossip.outages import extend_message_limit
-from autograder.testing import Cluster, Requirement, Run, TxnListAppend, Violation
+from autograder.suites.gossip.checks.availability import availability, program_of
+from autograder.suites.gossip.explanations.lost_additions import diagnose_count
+from autograder.suites.gossip.explanations.observations import describe_counts, describe_spread
+from autograder.suites.gossip.harness.outages import extend_message_limit
+from autograder.testkit import Cluster, Requirement, Run, TxnListAppend, Violation
 
 _DELIVERY_TIME = 10.0  # seconds; only the performance limits demand less
 _ANOMALIES = {

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.gossip import requirements as req
-from autograder.testing import Cluster, Member, Requirement
+from autograder.testkit import Cluster, Member, Requirement
 from labs.node import RPCError
 
 _MARKER = 1_000_000  # exceeds the sum of any test's additions

@@ -10,7 +10,7 @@ from autograder.checkers.explanations import at
 from autograder.checkers.history import short
 from autograder.maelstrom.latency import between_servers
 from autograder.report.diagram_input import decode_body
-from autograder.testing import Cluster, Run
+from autograder.testkit import Cluster, Run
 
 _MAX_ROWS = 5
 

@@ -11,7 +11,7 @@ from weakref import WeakKeyDictionary
 from autograder.checkers.explanations import at
 from autograder.maelstrom.latency import is_client
 from autograder.report.diagram_input import decode_body
-from autograder.testing import Cluster, Event
+from autograder.testkit import Cluster, Event
 from labs.node import RPCError
 
 Body = dict[str, Any]

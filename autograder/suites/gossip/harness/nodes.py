@@ -10,22 +10,22 @@ from autograder.maelstrom import driver
 from autograder.maelstrom.latency import is_client
 from autograder.maelstrom.validation import MessageValidator
 from autograder.maelstrom.workload import ClientNames
-from autograder.suites.gossip.availability import program_of
-from autograder.suites.gossip.broadcast_contract import BroadcastContract
-from autograder.suites.gossip.contract import Contract
-from autograder.suites.gossip.counter_contract import (
+from autograder.suites.gossip.checks.availability import program_of
+from autograder.suites.gossip.checks.broadcast_contract import BroadcastContract
+from autograder.suites.gossip.checks.contract import Contract
+from autograder.suites.gossip.checks.counter_contract import (
     CounterContract,
     PNCounterContract,
     StoredCounterContract,
 )
-from autograder.suites.gossip.id_contract import IdContract
-from autograder.suites.gossip.log_contract import LogContract
-from autograder.suites.gossip.transaction_contract import (
+from autograder.suites.gossip.checks.id_contract import IdContract
+from autograder.suites.gossip.checks.log_contract import LogContract
+from autograder.suites.gossip.checks.transaction_contract import (
     CommittedContract,
     SerialContract,
     UncommittedContract,
 )
-from autograder.testing import Cluster, Event, Member, Run, verify_at_end
+from autograder.testkit import Cluster, Event, Member, Run, verify_at_end
 
 _P = ParamSpec("_P")
 _SPARE_OPERATIONS = 300  # so that a script allows as much periodic gossip as a workload does

@@ -10,7 +10,7 @@ from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.services import SERVICES
 from autograder.maelstrom.validation import MAX_MESSAGES
-from autograder.testing import Cluster, Event, Member, Run
+from autograder.testkit import Cluster, Event, Member, Run
 
 OUTAGE = 30.0  # seconds
 _SAME_ATTEMPT = 0.05  # seconds within which a node sends one attempt to all its peers

@@ -10,12 +10,17 @@ from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.availability import attempt, call
-from autograder.suites.gossip.broadcast_contract import BroadcastContract
-from autograder.suites.gossip.broadcast_faults import EVENT_TIMEOUT, UNUSED_MESSAGE, others, servers
-from autograder.suites.gossip.outages import long_outage
-from autograder.suites.gossip.restarts import each_crash_point
-from autograder.testing import Cluster, Member, Run
+from autograder.suites.gossip.checks.availability import attempt, call
+from autograder.suites.gossip.checks.broadcast_contract import BroadcastContract
+from autograder.suites.gossip.harness.outages import long_outage
+from autograder.suites.gossip.harness.restarts import each_crash_point
+from autograder.suites.gossip.scenarios.broadcast_faults import (
+    EVENT_TIMEOUT,
+    UNUSED_MESSAGE,
+    others,
+    servers,
+)
+from autograder.testkit import Cluster, Member, Run
 from labs.node import RPCError
 
 _EXTREME_MESSAGES = (2**32, -1)

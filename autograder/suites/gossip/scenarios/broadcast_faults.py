@@ -10,8 +10,8 @@ from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Request
-from autograder.suites.gossip.harness import drive
-from autograder.testing import (
+from autograder.suites.gossip.harness.nodes import drive
+from autograder.testkit import (
     GO,
     Broadcast,
     Cluster,

@@ -15,13 +15,13 @@ from autograder.maelstrom.services import SERVICES
 from autograder.maelstrom.stores import Sequential
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.availability import call
-from autograder.suites.gossip.counter_contract import CounterContract
-from autograder.suites.gossip.lost_additions import diagnose_count
-from autograder.suites.gossip.outages import OUTAGE, extend_message_limit, long_outage
-from autograder.suites.gossip.restarts import each_crash_point, new_group
-from autograder.suites.support.scripts import log_step, script
-from autograder.testing import Cluster, First, Member, Message, Run, rules, within
+from autograder.suites.gossip.checks.availability import call
+from autograder.suites.gossip.checks.counter_contract import CounterContract
+from autograder.suites.gossip.explanations.lost_additions import diagnose_count
+from autograder.suites.gossip.harness.outages import OUTAGE, extend_message_limit, long_outage
+from autograder.suites.gossip.harness.restarts import each_crash_point, new_group
+from autograder.suites.support.scenarios.scripts import log_step, script
+from autograder.testkit import Cluster, First, Member, Message, Run, rules, within
 from labs.node import RPCError
 
 CALM = 10.0  # recovery time in seconds, as in Maelstrom

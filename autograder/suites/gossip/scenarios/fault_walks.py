@@ -12,12 +12,12 @@ from random import Random
 
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.nemesis import only_between_servers
-from autograder.suites.gossip.availability import availability
-from autograder.suites.gossip.calls import Body, describe
-from autograder.suites.gossip.contract import Contract
-from autograder.suites.gossip.outages import other_servers
-from autograder.suites.support.walks import Walk, action
-from autograder.testing import DIE, GO, CrashDecision, FileAccess, Member, Message, rules
+from autograder.suites.gossip.checks.availability import availability
+from autograder.suites.gossip.checks.contract import Contract
+from autograder.suites.gossip.harness.calls import Body, describe
+from autograder.suites.gossip.harness.outages import other_servers
+from autograder.suites.support.scenarios.walks import Walk, action
+from autograder.testkit import DIE, GO, CrashDecision, FileAccess, Member, Message, rules
 from labs.node import CallTimeout, RPCError
 
 REWRITES = "disk.create", "disk.replace", "disk.remove"

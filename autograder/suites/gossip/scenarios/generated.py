@@ -11,15 +11,15 @@ from autograder.cluster import seeds
 from autograder.cluster.runner.variants import Test, Variant
 from autograder.maelstrom.driver import set_up
 from autograder.maelstrom.latency import between_servers
-from autograder.suites.gossip import sequences
-from autograder.suites.gossip.availability import check_services, program_of
-from autograder.suites.gossip.calls import describe
-from autograder.suites.gossip.fault_walks import CrashWalk, Held, NetworkWalk
-from autograder.suites.gossip.harness import allow_scripted_messages, contract_of
-from autograder.suites.support.pauses import PausePoint, pause_points
-from autograder.suites.support.scripts import script
-from autograder.suites.support.walks import run_walks
-from autograder.testing import Cluster, Echo, Load
+from autograder.suites.gossip.checks.availability import check_services, program_of
+from autograder.suites.gossip.harness.calls import describe
+from autograder.suites.gossip.harness.nodes import allow_scripted_messages, contract_of
+from autograder.suites.gossip.scenarios import sequences
+from autograder.suites.gossip.scenarios.fault_walks import CrashWalk, Held, NetworkWalk
+from autograder.suites.support.scenarios.pauses import PausePoint, pause_points
+from autograder.suites.support.scenarios.scripts import script
+from autograder.suites.support.scenarios.walks import run_walks
+from autograder.testkit import Cluster, Echo, Load
 
 _STEPS = 16
 _PAUSE_POINTS = 4

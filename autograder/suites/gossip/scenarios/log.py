@@ -13,30 +13,21 @@ from autograder.maelstrom import driver
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Client, Request
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.availability import attempt, call
-from autograder.suites.gossip.broadcast_faults import FaultScript
-from autograder.suites.gossip.harness import drive, set_up
-from autograder.suites.gossip.log_contract import LogContract
-from autograder.suites.gossip.log_polls import (
+from autograder.suites.gossip.checks.availability import attempt, call
+from autograder.suites.gossip.checks.log_contract import LogContract
+from autograder.suites.gossip.checks.log_polls import (
     POLL_LAG,
     POLL_LAG_AFTER_FAULT,
     check_lone_message,
     poll_all,
 )
-from autograder.suites.gossip.log_replies import check_listings, check_messages
-from autograder.suites.gossip.outages import other_servers
-from autograder.suites.gossip.restarts import each_crash_point, new_group
-from autograder.testing import (
-    Cluster,
-    Kafka,
-    Load,
-    Member,
-    Message,
-    Run,
-    rules,
-    within,
-)
+from autograder.suites.gossip.checks.log_replies import check_listings, check_messages
+from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.harness.nodes import drive, set_up
+from autograder.suites.gossip.harness.outages import other_servers
+from autograder.suites.gossip.harness.restarts import each_crash_point, new_group
+from autograder.suites.gossip.scenarios.broadcast_faults import FaultScript
+from autograder.testkit import Cluster, Kafka, Load, Member, Message, Run, rules, within
 from labs.node import RPCError
 
 _REPLY_TIMEOUT = 5.0  # seconds, without faults

@@ -9,9 +9,9 @@ from random import Random
 
 from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.maelstrom.latency import between_servers
-from autograder.suites.gossip.broadcast_faults import FaultScript, wait_for_write
-from autograder.suites.gossip.outages import other_servers
-from autograder.testing import Cluster, First, Message, rules
+from autograder.suites.gossip.harness.outages import other_servers
+from autograder.suites.gossip.scenarios.broadcast_faults import FaultScript, wait_for_write
+from autograder.testkit import Cluster, First, Message, rules
 
 _DOWNTIME = 0.4  # seconds
 _UNRELIABLE_TIME = 4.0  # seconds

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.gossip.availability import attempt
-from autograder.suites.gossip.log_contract import LogContract
-from autograder.suites.gossip.log_polls import POLL_LAG_AFTER_FAULT
-from autograder.suites.gossip.log_scenarios import RECOVERY_TIME, check_accepts_sends
-from autograder.suites.gossip.outages import long_outage
-from autograder.suites.support.scripts import log_step, script
-from autograder.testing import Run
+from autograder.suites.gossip.checks.availability import attempt
+from autograder.suites.gossip.checks.log_contract import LogContract
+from autograder.suites.gossip.checks.log_polls import POLL_LAG_AFTER_FAULT
+from autograder.suites.gossip.harness.outages import long_outage
+from autograder.suites.gossip.scenarios.log import RECOVERY_TIME, check_accepts_sends
+from autograder.suites.support.scenarios.scripts import log_step, script
+from autograder.testkit import Run
 
 _KEYS = [f"{number} outage" for number in range(6)]  # so that each node owns some
 

@@ -6,9 +6,9 @@ import asyncio
 from contextlib import suppress
 
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.availability import attempt
-from autograder.suites.gossip.log_scenarios import RECOVERY_TIME
-from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, Member
+from autograder.suites.gossip.checks.availability import attempt
+from autograder.suites.gossip.scenarios.log import RECOVERY_TIME
+from autograder.testkit import DIE, GO, Cluster, CrashDecision, FileAccess, Member
 from labs.node import RPCError
 
 _ROUNDS = 3  # a power loss sometimes keeps the unsynced data

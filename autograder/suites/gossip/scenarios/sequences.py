@@ -9,8 +9,8 @@ from collections.abc import Coroutine, Iterator
 from random import Random
 from typing import Any
 
-from autograder.suites.gossip.calls import Body
-from autograder.suites.gossip.fault_walks import REWRITES, CrashWalk, Held, NetworkWalk
+from autograder.suites.gossip.harness.calls import Body
+from autograder.suites.gossip.scenarios.fault_walks import REWRITES, CrashWalk, Held, NetworkWalk
 
 Steps = Iterator[Coroutine[Any, Any, object]]
 _GIVES_UP_WITHIN = 5.0  # seconds, after which no client waits for a reply

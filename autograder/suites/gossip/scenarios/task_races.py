@@ -9,17 +9,17 @@ from typing import Any
 from autograder.checkers.calls import succeeded
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.workload import Request
-from autograder.suites.gossip.anomalies import isolation
-from autograder.suites.gossip.availability import call
-from autograder.suites.gossip.broadcast_contract import BroadcastContract
-from autograder.suites.gossip.broadcast_faults import UNUSED_MESSAGE
-from autograder.suites.gossip.broadcast_scenarios import try_broadcast
-from autograder.suites.gossip.log_scenarios import Script
-from autograder.suites.gossip.outages import next_message
-from autograder.suites.gossip.transaction_scenarios import run_txn, wait_for_value
-from autograder.suites.support import scripts
-from autograder.suites.support.races import closing_unstarted, race
-from autograder.testing import GAPS, Cluster, Member, Run, cases
+from autograder.suites.gossip.checks.availability import call
+from autograder.suites.gossip.checks.broadcast_contract import BroadcastContract
+from autograder.suites.gossip.explanations.causes import isolation
+from autograder.suites.gossip.harness.outages import next_message
+from autograder.suites.gossip.scenarios.broadcast import try_broadcast
+from autograder.suites.gossip.scenarios.broadcast_faults import UNUSED_MESSAGE
+from autograder.suites.gossip.scenarios.log import Script
+from autograder.suites.gossip.scenarios.transactions import run_txn, wait_for_value
+from autograder.suites.support.scenarios import scripts
+from autograder.suites.support.scenarios.races import closing_unstarted, race
+from autograder.testkit import GAPS, Cluster, Member, Run, cases
 
 _ROUND_TRIP = 0.005  # seconds for a peer to receive a message, sync its disk and reply
 _DEADLINE = 10.0  # seconds for an update to reach every node

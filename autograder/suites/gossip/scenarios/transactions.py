@@ -11,14 +11,14 @@ from autograder.checkers import Operation, judge_transactions
 from autograder.checkers.explanations import at
 from autograder.checkers.history import no_answer
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.anomalies import crashes, requirement_for
-from autograder.suites.gossip.availability import availability, call
-from autograder.suites.gossip.harness import start_pair
-from autograder.suites.gossip.observations import describe_spread
-from autograder.suites.gossip.outages import long_outage
-from autograder.suites.gossip.restarts import each_crash_point, new_group
-from autograder.suites.gossip.transaction_contract import UncommittedContract
-from autograder.testing import FAULTS, Cluster, Member, Requirement, Run, Verdict
+from autograder.suites.gossip.checks.availability import availability, call
+from autograder.suites.gossip.checks.transaction_contract import UncommittedContract
+from autograder.suites.gossip.explanations.causes import crashes, requirement_for
+from autograder.suites.gossip.explanations.observations import describe_spread
+from autograder.suites.gossip.harness.nodes import start_pair
+from autograder.suites.gossip.harness.outages import long_outage
+from autograder.suites.gossip.harness.restarts import each_crash_point, new_group
+from autograder.testkit import FAULTS, Cluster, Member, Requirement, Run, Verdict
 from labs.node import CallTimeout
 from labs.node.errors import RPCError
 

@@ -8,21 +8,23 @@ from itertools import chain
 from autograder.checkers import Operation
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.clerk_audit import (
-    Attempts,
-    clerk_mistakes,
-    timing_mistakes,
-)
-from autograder.suites.kv.server_audit import (
+from autograder.suites.kv.checks import Attempts, clerk_mistakes, timing_mistakes
+from autograder.suites.kv.explanations.wrong_replies import (
     arguments,
     describe_request,
     is_documented,
     server_mistake,
 )
-from autograder.suites.support.requests import RequestFailed
-from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, most_serious
-from autograder.testing import Cluster, NodeFault, Requirement
+from autograder.suites.support.explanations.wire import (
+    Mistake,
+    Wire,
+    cites,
+    evidence_of,
+    most_serious,
+)
+from autograder.suites.support.operations.requests import RequestFailed
+from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.testkit import Cluster, NodeFault, Requirement
 
 _DELAYS = {
     Symptom.OVERDUE: req.FINISHES,

@@ -12,13 +12,13 @@ from difflib import SequenceMatcher
 from itertools import groupby, takewhile
 from typing import NamedTuple
 
+from autograder.base.wording import counted
 from autograder.checkers import Operation, VersionedStore, check
 from autograder.checkers.history import format_call, short
-from autograder.checkers.labels import counted
 from autograder.suites.kv import requirements as req
-from autograder.suites.support.requests import MISMATCH, MISSING
-from autograder.suites.support.wire import Body, Call, Mistake, Wire, most_serious
-from autograder.testing import Requirement, Verdict
+from autograder.suites.support.explanations.wire import Body, Call, Mistake, Wire, most_serious
+from autograder.suites.support.operations.requests import MISMATCH, MISSING
+from autograder.testkit import Requirement, Verdict
 
 _MAX_EARLIER = 3  # requests that a message lists before the wrong reply
 

@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from itertools import groupby
 from random import Random
 
-from autograder.suites.support.fake_store import FakeStore
-from autograder.testing import Message, rules
+from autograder.suites.support.stores.fake_store import FakeStore
+from autograder.testkit import Message, rules
 
 _DELAY = 0.008  # seconds; less than the 10 ms for which a clerk must wait for a reply
 

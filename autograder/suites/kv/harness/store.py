@@ -6,28 +6,33 @@ import asyncio
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
-from pathlib import Path
 
 from msgspec.structs import replace
 
+from autograder.base.catalog import SUITES
 from autograder.checkers import Operation, VersionedStore
 from autograder.cluster.runner.final_checks import heal
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.attempts import Attempt, ScriptedAttempts
-from autograder.suites.kv.causes import explain_result_type, find_mistake
-from autograder.suites.kv.clerk_audit import clerk_mistakes, timing_mistakes
-from autograder.suites.support.fake_clerk import FakeClerk
-from autograder.suites.support.fake_store import FakeStore
-from autograder.suites.support.livelock import LivelockMonitor
-from autograder.suites.support.rates import first_gap, longest_gap, peak_per_second, send_times
-from autograder.suites.support.versioned_clerk import (
+from autograder.suites.kv.checks import clerk_mistakes, timing_mistakes
+from autograder.suites.kv.explanations.causes import explain_result_type, find_mistake
+from autograder.suites.kv.harness.attempts import Attempt, ScriptedAttempts
+from autograder.suites.support.clerks.fake_clerk import FakeClerk
+from autograder.suites.support.clerks.livelock import LivelockMonitor
+from autograder.suites.support.clerks.versioned_clerk import (
     MAX_REQUEST_RATE,
     MAX_RETRY_INTERVAL,
     Clerk,
     Result,
 )
-from autograder.suites.support.wire import Wire, explain_failures, most_serious
-from autograder.testing import (
+from autograder.suites.support.explanations.wire import Wire, explain_failures, most_serious
+from autograder.suites.support.operations.rates import (
+    first_gap,
+    longest_gap,
+    peak_per_second,
+    send_times,
+)
+from autograder.suites.support.stores.fake_store import FakeStore
+from autograder.testkit import (
     Cluster,
     Member,
     Requirement,
@@ -55,8 +60,8 @@ _SLIPS = {
 _FINAL_READS = 10  # keys
 SERVER = "kv/server.py:KVServer"
 CLERK = "kv/clerk.py:Clerk"
-TIDY = f"{Path(__file__).parent / 'apps' / 'servers.py'}:KVServer"
-CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"
+TIDY = f"{SUITES}/kv/apps/servers.py:KVServer"
+CALLER = f"{SUITES}/kv/apps/callers.py:Caller"
 
 
 class Store:

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from autograder.base.wording import format_value
 from autograder.checkers import MAYBE, Operation
-from autograder.checkers.labels import format_value
 from autograder.play.goals import Goal
 from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color
-from autograder.suites.kv.harness import start
-from autograder.suites.support.requests import MISMATCH, MISSING
-from autograder.suites.support.store_game import StoreGame
-from autograder.suites.support.store_traffic import Exchange, StoreTraffic, key_table
-from autograder.testing import Message
+from autograder.suites.kv.harness.store import start
+from autograder.suites.support.operations.requests import MISMATCH, MISSING
+from autograder.suites.support.pictures.store_game import StoreGame
+from autograder.suites.support.pictures.store_traffic import Exchange, StoreTraffic, key_table
+from autograder.testkit import Message
 
 _CLIENTS = {"c1": Place(0, 10, "left"), "c2": Place(0, 90, "left")}
 _SERVER = Place(100, 50, "right")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.kv.harness import start
-from autograder.suites.support.versioned_clerk import Clerk
-from autograder.testing import Cluster, no_faults, scenario
+from autograder.suites.kv.harness.store import start
+from autograder.suites.support.clerks.versioned_clerk import Clerk
+from autograder.testkit import Cluster, no_faults, scenario
 
 
 @scenario("drop", "delay", "duplicate", never_duplicate=["put"])

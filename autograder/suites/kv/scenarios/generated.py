@@ -7,16 +7,16 @@ from contextlib import nullcontext
 from itertools import product
 from random import Random
 
-from autograder.suites.kv.attempts import Attempt
-from autograder.suites.kv.harness import Store
-from autograder.suites.support import races
-from autograder.suites.support.pending import operation_name
-from autograder.suites.support.requests import Request
-from autograder.suites.support.server_walk import Sent, ServerWalk
-from autograder.suites.support.store_models import Command
-from autograder.suites.support.versioned_clerk import Result
-from autograder.suites.support.walks import run_walks
-from autograder.testing import GAPS
+from autograder.suites.kv.harness.attempts import Attempt
+from autograder.suites.kv.harness.store import Store
+from autograder.suites.support.clerks.versioned_clerk import Result
+from autograder.suites.support.operations.pending import operation_name
+from autograder.suites.support.operations.requests import Request
+from autograder.suites.support.scenarios import races
+from autograder.suites.support.scenarios.walks import run_walks
+from autograder.suites.support.stores.server_walk import Sent, ServerWalk
+from autograder.suites.support.stores.store_models import Command
+from autograder.testkit import GAPS
 
 # The first call's attempts. The second call begins during the last of them.
 _SCRIPTS = (

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from bisect import bisect_left
-from pathlib import Path
 from typing import Literal, NamedTuple
 
+from autograder.base.catalog import SUITES
 from autograder.checkers import Operation
 from autograder.suites.lease import requirements as req
-from autograder.suites.lease.resource import Resource
-from autograder.suites.lock.causes import Causes
-from autograder.suites.lock.critical_sections import (
+from autograder.suites.lease.harness.resource import Resource
+from autograder.suites.lock.explanations import Causes
+from autograder.suites.lock.harness import (
     CLERK,
     HOLD_TIME,
     PROGRESS_LIMIT,
@@ -20,11 +20,17 @@ from autograder.suites.lock.critical_sections import (
     last_acquire,
 )
 from autograder.suites.lock.requirements import REPLIES as REPLIES
-from autograder.suites.support.fake_store import FakeStore, all_late
-from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
-from autograder.testing import Cluster, verify_at_end, within
+from autograder.suites.support.explanations.wire import (
+    Mistake,
+    Wire,
+    cites,
+    evidence_of,
+    explain_failures,
+)
+from autograder.suites.support.stores.fake_store import FakeStore, all_late
+from autograder.testkit import Cluster, verify_at_end, within
 
-LEASES = f"{Path(__file__).parent / 'apps' / 'leases.py'}:Leases"
+LEASES = f"{SUITES}/lease/apps/leases.py:Leases"
 SECONDS = 10.0  # the default duration of a lease
 EXPIRY_LIMIT = SECONDS + PROGRESS_LIMIT  # seconds to acquire the lease of a stopped holder
 STORE_LATENCY = 0.1  # seconds per reply from a moderately slow store

@@ -6,8 +6,8 @@ from typing import Any
 
 import msgspec
 
-from autograder.suites.support.endpoints import error_body, send_reply
-from autograder.testing import Cluster, Message
+from autograder.suites.support.operations.endpoints import error_body, send_reply
+from autograder.testkit import Cluster, Message
 from labs.node import MalformedRequest, PreconditionFailed
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator
 
+from autograder.base.wording import format_value, join_names
 from autograder.checkers import MAYBE
-from autograder.checkers.labels import format_value, join_names
 from autograder.play import game
 from autograder.play.goals import Goal
 from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color
-from autograder.suites.lock.critical_sections import Client, start_resending
-from autograder.suites.support.fake_store import Put
-from autograder.suites.support.store_traffic import Exchange, StoreTraffic, key_table
-from autograder.testing import Message
+from autograder.suites.lock.harness import Client, start_resending
+from autograder.suites.support.pictures.store_traffic import Exchange, StoreTraffic, key_table
+from autograder.suites.support.stores.fake_store import Put
+from autograder.testkit import Message
 
 _NAME = "printer"
 _CLIENTS = {"c1": Place(0, 0, "left"), "c2": Place(0, 50, "left"), "c3": Place(0, 100, "left")}

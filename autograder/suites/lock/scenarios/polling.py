@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.lock.schedule import Schedule
-from autograder.suites.lock.sweeps import lose_races
-from autograder.suites.support.scripts import script
-from autograder.testing import Cluster, Member
+from autograder.suites.lock.scenarios.schedule import Schedule
+from autograder.suites.lock.scenarios.sweeps import lose_races
+from autograder.suites.support.scenarios.scripts import script
+from autograder.testkit import Cluster, Member
 
 
 async def skip_polling(cluster: Cluster, seconds: float, *processes: Member) -> None:

@@ -15,13 +15,18 @@ from random import Random
 
 from autograder.cluster.runner.audits import audit
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.causes import Requirements
-from autograder.suites.lock.critical_sections import Client, Contenders, CriticalSections
+from autograder.suites.lock.explanations import Requirements
+from autograder.suites.lock.harness import Client, Contenders, CriticalSections
 from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES
-from autograder.suites.support.fake_store import FakeStore, HandledRequest, ReplyMode, no_faults
-from autograder.suites.support.scripts import log_step
-from autograder.suites.support.traffic import HOP, Traffic
-from autograder.testing import Message
+from autograder.suites.support.operations.traffic import HOP, Traffic
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.suites.support.stores.fake_store import (
+    FakeStore,
+    HandledRequest,
+    ReplyMode,
+    no_faults,
+)
+from autograder.testkit import Message
 
 ALL = 40  # messages; enough for a call that does not have to wait
 _SLEEP = 0.6  # seconds that a schedule waits for a sleeping call's next request

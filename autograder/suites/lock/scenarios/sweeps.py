@@ -8,9 +8,9 @@ from itertools import product
 
 from autograder.cluster import seeds
 from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES
-from autograder.suites.lock.schedule import ALL, Schedule
-from autograder.suites.support.scripts import script
-from autograder.testing import Cluster, within
+from autograder.suites.lock.scenarios.schedule import ALL, Schedule
+from autograder.suites.support.scenarios.scripts import script
+from autograder.testkit import Cluster, within
 
 NewSchedule = Callable[[], Schedule]
 _POINTS = 10  # the most messages of one call that a sweep tries

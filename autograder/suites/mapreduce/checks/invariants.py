@@ -8,16 +8,16 @@ from contextlib import suppress
 
 from autograder.cluster.runner.audits import audit
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.diagnosis.evidence import (
+from autograder.suites.mapreduce.explanations.evidence import (
     Evidence,
     FileChange,
     exit_time,
     file_changes,
 )
-from autograder.suites.mapreduce.diagnosis.protocol import REPORTS
-from autograder.suites.mapreduce.faults import WRITING
-from autograder.suites.mapreduce.workers import Workers
-from autograder.testing import Event, Member, Requirement, Violation
+from autograder.suites.mapreduce.explanations.protocol import REPORTS
+from autograder.suites.mapreduce.harness.faults import WRITING
+from autograder.suites.mapreduce.harness.workers import Workers
+from autograder.testkit import Event, Member, Requirement, Violation
 
 _REMOVING = ("os.remove", "os.rename")
 # Times in seconds.

@@ -9,10 +9,10 @@ from itertools import pairwise
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.checkers.labels import join_names
+from autograder.base.wording import join_names
 from autograder.cluster.runner.violation import attach_record
 from autograder.suites.mapreduce import requirements as req
-from autograder.testing import Requirement
+from autograder.testkit import Requirement
 
 _UNESCAPED = {r"\\": "\\", r"\t": "\t", r"\n": "\n", r"\r": "\r"}
 MAX_FILE_BYTES = 1 << 26

@@ -13,11 +13,11 @@ from autograder.cluster.runner.diagnosis import LOCAL_EXCEPTIONS, exception_name
 from autograder.cluster.runner.judgment import FOLDER
 from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.diagnosis import data, files, liveness, scheduling
-from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
-from autograder.suites.mapreduce.diagnosis.protocol import REPORTS, describe
-from autograder.suites.support.wire import cites
-from autograder.testing import Failure, Kind, NodeFault, Requirement, Violation
+from autograder.suites.mapreduce.explanations import data, files, liveness, scheduling
+from autograder.suites.mapreduce.explanations.evidence import Evidence, Mistake
+from autograder.suites.mapreduce.explanations.protocol import REPORTS, describe
+from autograder.suites.support.explanations.wire import cites
+from autograder.testkit import Failure, Kind, NodeFault, Requirement, Violation
 
 _Search = Callable[[Evidence], Iterator[Mistake]]
 

@@ -9,16 +9,16 @@ from itertools import combinations, groupby
 from pathlib import PurePath
 from typing import Any
 
-from autograder.checkers.labels import counted
+from autograder.base.wording import counted
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.call_log import read_arguments
-from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
-from autograder.suites.mapreduce.diagnosis.intermediates import read_bytes, read_pairs
-from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, Task
-from autograder.suites.mapreduce.faults import WRITING
-from autograder.suites.mapreduce.inputs import group_pairs
-from autograder.suites.mapreduce.output import WrongOutput, read_output
-from autograder.testing import Requirement
+from autograder.suites.mapreduce.checks.output import WrongOutput, read_output
+from autograder.suites.mapreduce.explanations.evidence import Evidence, Mistake
+from autograder.suites.mapreduce.explanations.intermediates import read_bytes, read_pairs
+from autograder.suites.mapreduce.explanations.protocol import ASSIGNMENTS, Task
+from autograder.suites.mapreduce.harness.call_log import read_arguments
+from autograder.suites.mapreduce.harness.faults import WRITING
+from autograder.suites.mapreduce.harness.inputs import group_pairs
+from autograder.testkit import Requirement
 
 _MAX_SHOWN = 70  # characters
 _FEW_PAIRS = 5  # so few lost pairs can equal an input by chance

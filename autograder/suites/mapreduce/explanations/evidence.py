@@ -11,17 +11,17 @@ from functools import cached_property
 from pathlib import Path, PurePath
 from typing import NamedTuple
 
-from autograder.suites.mapreduce.call_log import Call
-from autograder.suites.mapreduce.diagnosis.protocol import (
+from autograder.suites.mapreduce.explanations.protocol import (
     REPORTS,
     Step,
     Task,
     read_step,
     read_steps,
 )
-from autograder.suites.mapreduce.inputs import Pair
-from autograder.suites.mapreduce.workers import Workers
-from autograder.testing import Event, Member, Message, Requirement
+from autograder.suites.mapreduce.harness.call_log import Call
+from autograder.suites.mapreduce.harness.inputs import Pair
+from autograder.suites.mapreduce.harness.workers import Workers
+from autograder.testkit import Event, Member, Message, Requirement
 
 
 class Mistake(NamedTuple):

@@ -7,13 +7,13 @@ import os
 from collections.abc import Iterator
 from pathlib import PurePath
 
-from autograder.checkers.labels import counted
+from autograder.base.wording import counted
 from autograder.cluster.trace import Reason
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.diagnosis.evidence import Evidence, FileChange, Mistake
-from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, REPORTS, Step, Task
-from autograder.suites.mapreduce.faults import RENAMING, WRITING
-from autograder.testing import Requirement
+from autograder.suites.mapreduce.explanations.evidence import Evidence, FileChange, Mistake
+from autograder.suites.mapreduce.explanations.protocol import ASSIGNMENTS, REPORTS, Step, Task
+from autograder.suites.mapreduce.harness.faults import RENAMING, WRITING
+from autograder.testkit import Requirement
 
 
 def deleted_file(run: Evidence) -> Iterator[Mistake]:

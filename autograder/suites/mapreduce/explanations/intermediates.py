@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 import re
 
-from autograder.suites.mapreduce.diagnosis.evidence import Evidence
-from autograder.suites.mapreduce.inputs import Pair
-from autograder.suites.mapreduce.output import WrongOutput, read_file
+from autograder.suites.mapreduce.checks.output import WrongOutput, read_file
+from autograder.suites.mapreduce.explanations.evidence import Evidence
+from autograder.suites.mapreduce.harness.inputs import Pair
 
 _MAX_BYTES = 1 << 26  # for all of a job's files
 _MAX_PARSED_BYTES = 6 << 20

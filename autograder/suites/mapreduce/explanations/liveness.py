@@ -6,10 +6,10 @@ import math
 from collections.abc import Iterator
 from itertools import pairwise
 
-from autograder.checkers.labels import counted
+from autograder.base.wording import counted
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake, exit_time
-from autograder.suites.mapreduce.diagnosis.protocol import (
+from autograder.suites.mapreduce.explanations.evidence import Evidence, Mistake, exit_time
+from autograder.suites.mapreduce.explanations.protocol import (
     ASSIGNMENTS,
     REPORTS,
     Step,

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.testing import Event, Message
+from autograder.testkit import Event, Message
 
 ASSIGNMENTS = ("map_task", "reduce_task")
 REPORTS = ("map_done", "reduce_done")

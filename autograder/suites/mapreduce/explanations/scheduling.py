@@ -5,19 +5,19 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from autograder.checkers.labels import counted
+from autograder.base.wording import counted
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.call_log import Call
-from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake, exit_time
-from autograder.suites.mapreduce.diagnosis.protocol import (
+from autograder.suites.mapreduce.explanations.evidence import Evidence, Mistake, exit_time
+from autograder.suites.mapreduce.explanations.protocol import (
     ASSIGNMENTS,
     REPORTS,
     Step,
     Task,
     fields_of,
 )
-from autograder.suites.mapreduce.inputs import count_words
-from autograder.testing import Requirement
+from autograder.suites.mapreduce.harness.call_log import Call
+from autograder.suites.mapreduce.harness.inputs import count_words
+from autograder.testkit import Requirement
 
 _TIMEOUT = 10.0  # seconds
 # Times in seconds, with margins for the coordinator's own delays.

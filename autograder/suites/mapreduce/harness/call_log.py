@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.testing import Member
+from autograder.testkit import Member
 from labs.node.hosts.control import Note
 
 

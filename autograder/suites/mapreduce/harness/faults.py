@@ -9,8 +9,8 @@ from random import Random
 
 from autograder.cluster.crash_points import FileRule
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.output import WrongOutput, read_file
-from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, Member, tear
+from autograder.suites.mapreduce.checks.output import WrongOutput, read_file
+from autograder.testkit import DIE, GO, Cluster, CrashDecision, FileAccess, Member, tear
 
 WRITING = frozenset({"open"})
 RENAMING = frozenset({"os.rename", "os.link", "os.symlink"})

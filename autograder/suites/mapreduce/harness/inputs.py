@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from random import Random
 
-from autograder.testing import Cluster
+from autograder.testkit import Cluster
 
 Pair = tuple[str, str]
 

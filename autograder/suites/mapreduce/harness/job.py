@@ -10,21 +10,12 @@ from contextlib import asynccontextmanager
 from random import Random
 from typing import Any
 
-from autograder.checkers.labels import join_names
+from autograder.base.wording import join_names
 from autograder.cluster.trace import Reason
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.diagnosis.causes import find_cause
-from autograder.suites.mapreduce.diagnosis.evidence import (
-    Evidence,
-    Snapshots,
-    exit_time,
-    file_changes,
-)
-from autograder.suites.mapreduce.faults import OutputWatcher
-from autograder.suites.mapreduce.inputs import Pair, count_words, word_pairs
-from autograder.suites.mapreduce.invariants import Invariants
-from autograder.suites.mapreduce.livelocks import LivelockWatcher
-from autograder.suites.mapreduce.output import (
+from autograder.suites.mapreduce.checks.invariants import Invariants
+from autograder.suites.mapreduce.checks.livelocks import LivelockWatcher
+from autograder.suites.mapreduce.checks.output import (
     WrongOutput,
     check_contents,
     check_names,
@@ -33,8 +24,22 @@ from autograder.suites.mapreduce.output import (
     invalid_names,
     missing_outputs,
 )
-from autograder.suites.mapreduce.workers import GIVE_UP_LIMIT, HANDOVER, REASSIGN_LIMIT, Workers
-from autograder.testing import Cluster, Event, Member, Message, NodeFault, rules, verify_at_end
+from autograder.suites.mapreduce.explanations.causes import find_cause
+from autograder.suites.mapreduce.explanations.evidence import (
+    Evidence,
+    Snapshots,
+    exit_time,
+    file_changes,
+)
+from autograder.suites.mapreduce.harness.faults import OutputWatcher
+from autograder.suites.mapreduce.harness.inputs import Pair, count_words, word_pairs
+from autograder.suites.mapreduce.harness.workers import (
+    GIVE_UP_LIMIT,
+    HANDOVER,
+    REASSIGN_LIMIT,
+    Workers,
+)
+from autograder.testkit import Cluster, Event, Member, Message, NodeFault, rules, verify_at_end
 
 COORDINATOR = "mapreduce/coordinator.py:Coordinator"
 END_LIMIT = 30.0  # seconds for the coordinator to exit after the job is complete

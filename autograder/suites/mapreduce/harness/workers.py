@@ -10,13 +10,14 @@ from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from autograder.suites.mapreduce import call_log
+from autograder.base.catalog import SUITES
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.call_log import Call
-from autograder.suites.mapreduce.faults import AtFileOperation
-from autograder.testing import DIE, GO, Cluster, CrashDecision, First, Member
+from autograder.suites.mapreduce.harness import call_log
+from autograder.suites.mapreduce.harness.call_log import Call
+from autograder.suites.mapreduce.harness.faults import AtFileOperation
+from autograder.testkit import DIE, GO, Cluster, CrashDecision, First, Member
 
-APPS = Path(__file__).parent / "apps"
+APPS = SUITES / "mapreduce" / "apps"
 WORKER = "mapreduce/worker.py:Worker"
 TASK_TIMEOUT = 10.0  # seconds (rule 5)
 BEFORE_TIMEOUT = TASK_TIMEOUT - 1

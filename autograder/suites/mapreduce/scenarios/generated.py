@@ -9,11 +9,11 @@ from typing import NamedTuple
 
 from autograder.cluster import seeds
 from autograder.suites.mapreduce.apps.pairs import Traced
-from autograder.suites.mapreduce.inputs import WORDS, Pair, group_pairs, tricky_pairs
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.workers import APPS, make_app
-from autograder.suites.support.scripts import log_step, script
-from autograder.testing import Cluster, cases
+from autograder.suites.mapreduce.harness.inputs import WORDS, Pair, group_pairs, tricky_pairs
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.workers import APPS, make_app
+from autograder.suites.support.scenarios.scripts import log_step, script
+from autograder.testkit import Cluster, cases
 
 _MAX_LOGGED = 100_000  # characters of input; a node's output is limited
 

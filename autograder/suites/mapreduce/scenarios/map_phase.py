@@ -17,14 +17,14 @@ from dataclasses import replace
 from random import Random
 from string import ascii_lowercase
 
-from autograder.checkers.labels import join_names
+from autograder.base.wording import join_names
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.call_log import check_no_repeats
-from autograder.suites.mapreduce.diagnosis.data import wrong_name
-from autograder.suites.mapreduce.inputs import WORDS
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT, HANDOVER
-from autograder.testing import Cluster, Kind
+from autograder.suites.mapreduce.explanations.data import wrong_name
+from autograder.suites.mapreduce.harness.call_log import check_no_repeats
+from autograder.suites.mapreduce.harness.inputs import WORDS
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.workers import BEFORE_TIMEOUT, HANDOVER
+from autograder.testkit import Cluster, Kind
 
 _WORKERS, _INPUTS, _REDUCES = 4, 7, 8  # one worker gets no second task
 _LETTERS = 40_000  # of the long word, which compress to no fewer than 23,500 bytes

@@ -6,13 +6,13 @@ import math
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from autograder.checkers.labels import counted
+from autograder.base.wording import counted
 from autograder.cluster.runner.final_checks import heal
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.workers import HANDOVER, TASK_TIMEOUT
-from autograder.suites.support.scripts import log_step, script
-from autograder.testing import Cluster, Member
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.workers import HANDOVER, TASK_TIMEOUT
+from autograder.suites.support.scenarios.scripts import log_step, script
+from autograder.testkit import Cluster, Member
 
 ANIMALS = ("ant", "bee", "cat", "cod", "dog", "eel", "elk", "fox", "hen", "owl", "ram", "yak")
 # Times in seconds.

@@ -11,9 +11,9 @@ from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
 from itertools import count
 
-from autograder.suites.mapreduce.faults import CHANGING, WRITING, AtFileOperation
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.recovery import (
+from autograder.suites.mapreduce.harness.faults import CHANGING, WRITING, AtFileOperation
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.scenarios.recovery import (
     OVERDUE,
     finish,
     join,
@@ -21,9 +21,9 @@ from autograder.suites.mapreduce.recovery import (
     scenarios,
     start_small_job,
 )
-from autograder.suites.support.pauses import PausePoint, pause_points
-from autograder.suites.support.scripts import log_step
-from autograder.testing import DIE, GO, Cluster, CrashDecision, First, tear
+from autograder.suites.support.scenarios.pauses import PausePoint, pause_points
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.testkit import DIE, GO, Cluster, CrashDecision, First, tear
 
 TORN_AFTER_A_LINE = tear(len("ant\t1\n"))  # such an output file looks complete
 _SILENCE = 13.0  # seconds; a worker may give up only after fifteen

@@ -7,8 +7,8 @@ from typing import NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.suites.support.endpoints import send_reply
-from autograder.testing import Cluster, Message, NodeFault
+from autograder.suites.support.operations.endpoints import send_reply
+from autograder.testkit import Cluster, Message, NodeFault
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 
 Timestamp = tuple[int, str]

@@ -6,20 +6,20 @@ import asyncio
 from collections import Counter
 from collections.abc import Collection, Coroutine, Iterator, Mapping, Sequence
 from functools import partial
-from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
 
+from autograder.base.catalog import SUITES
+from autograder.base.error_codes import error_name
 from autograder.checkers import KeyValue
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of
-from autograder.error_codes import error_name
 from autograder.suites.quorum import requirements as req
-from autograder.suites.quorum.causes import explained, find_cause
-from autograder.suites.quorum.fakes import EMPTY, Entry, FakeReplica, Timestamp
-from autograder.suites.quorum.monitor import QUORUMS, TIMESTAMPS, WRITE_BACK, Monitor
-from autograder.suites.support.pending import PendingOperation, overdue
-from autograder.testing import (
+from autograder.suites.quorum.checks import QUORUMS, TIMESTAMPS, WRITE_BACK, Monitor
+from autograder.suites.quorum.explanations import explained, find_cause
+from autograder.suites.quorum.harness.fakes import EMPTY, Entry, FakeReplica, Timestamp
+from autograder.suites.support.operations.pending import PendingOperation, overdue
+from autograder.testkit import (
     Cluster,
     InstalledRule,
     Kind,
@@ -36,7 +36,7 @@ from labs.node import CallTimeout, RPCError
 
 REPLICA = "quorum/replica.py:Replica"
 CLERK = "quorum/clerk.py:Clerk"
-CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"
+CALLER = f"{SUITES}/quorum/apps/callers.py:Caller"
 
 # The limits of the handout's rules 6 and 7.
 FAST = 0.2  # seconds for an operation while a quorum replies normally

@@ -6,12 +6,12 @@ import re
 
 import msgspec
 
-from autograder.checkers.labels import format_value
+from autograder.base.sanitize import line
+from autograder.base.wording import format_value
 from autograder.report.diagram_input import Scene, decode_body
 from autograder.report.events.folding import MAX_OPEN
 from autograder.report.events.model import DiagramEvent
 from autograder.report.events.timeline import Timeline
-from autograder.sanitize import line
 
 _TAG_LENGTH = 4  # characters at the end of a tag that a label shows
 _MAX_SHOWN = MAX_OPEN + 4  # a quorum takes several rows

@@ -12,8 +12,8 @@ from functools import partial
 from itertools import cycle, product
 from typing import NamedTuple
 
-from autograder.suites.quorum.fakes import EMPTY, Entry
-from autograder.suites.quorum.harness import (
+from autograder.suites.quorum.harness.fakes import EMPTY, Entry
+from autograder.suites.quorum.harness.store import (
     FAST,
     MAX_RETRY_INTERVAL,
     RECOVERY_LIMIT,
@@ -22,7 +22,7 @@ from autograder.suites.quorum.harness import (
     Sizes,
     Store,
 )
-from autograder.testing import cases, pairwise, rules
+from autograder.testkit import cases, pairwise, rules
 
 OWN = "own"  # the value of the clerk's earlier and concurrent puts
 DAY = 86_400  # seconds

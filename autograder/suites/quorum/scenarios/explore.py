@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
-from autograder.suites.quorum.harness import RECOVERY_LIMIT, Clerk, Store, start
-from autograder.suites.quorum.monitor import TIMESTAMPS, WRITE_BACK
-from autograder.testing import Cluster, Message, no_faults, rules, scenario
+from autograder.suites.quorum.checks import TIMESTAMPS, WRITE_BACK
+from autograder.suites.quorum.harness.store import RECOVERY_LIMIT, Clerk, Store, start
+from autograder.testkit import Cluster, Message, no_faults, rules, scenario
 
 _MAX_FAULTS = 8
 _SLOW = 0.008  # seconds; long enough for a get to see the put and for the next get to miss it

@@ -9,12 +9,12 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.error_codes import error_name
 from autograder.checkers.history import short
-from autograder.error_codes import error_name
 from autograder.suites.quorum import requirements as req
-from autograder.suites.quorum.fakes import EMPTY, Entry, QueryOk
-from autograder.suites.quorum.harness import REPLICA
-from autograder.testing import Cluster, Member, NodeFault
+from autograder.suites.quorum.harness.fakes import EMPTY, Entry, QueryOk
+from autograder.suites.quorum.harness.store import REPLICA
+from autograder.testkit import Cluster, Member, NodeFault
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
 from labs.node.type_errors import explain

@@ -15,10 +15,10 @@ import msgspec
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft import wire
-from autograder.suites.raft.exchanges import Exchange, exchanges, last_replies
-from autograder.suites.raft.livelock import LivelockDetector
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.checks.livelock import LivelockDetector
+from autograder.suites.raft.explanations.exchanges import Exchange, exchanges, last_replies
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
     Installed,
@@ -28,8 +28,8 @@ from autograder.suites.raft.wire import (
     RequestVote,
     Vote,
 )
-from autograder.suites.support.wire import cites
-from autograder.testing import Cluster, Event, Message, NodeFault, Violation
+from autograder.suites.support.explanations.wire import cites
+from autograder.testkit import Cluster, Event, Message, NodeFault, Violation
 
 Place = tuple[int, int]  # an index and a term, which identify an entry in all logs
 _LOG_START: Place = (0, 0)

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections import defaultdict
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.exchanges import Exchange
-from autograder.suites.raft.wire import Appended, AppendEntries, RequestVote
-from autograder.testing import Event
+from autograder.suites.raft.explanations.exchanges import Exchange
+from autograder.suites.raft.harness.wire import Appended, AppendEntries, RequestVote
+from autograder.testkit import Event
 
 # This is about 20 times the rate that rule 2 allows.
 _REPEATS, _PERIOD = 60, 150_000  # round trips, and microseconds

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.exchanges import exchanges
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.timing import REPLY_LIMIT
-from autograder.suites.raft.wire import InstallSnapshot
+from autograder.suites.raft.explanations.exchanges import exchanges
+from autograder.suites.raft.harness.one_server import Harness
+from autograder.suites.raft.harness.timing import REPLY_LIMIT
+from autograder.suites.raft.harness.wire import InstallSnapshot
 
 
 def restored_indexes(harness: Harness) -> list[int]:

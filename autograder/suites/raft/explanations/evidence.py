@@ -8,26 +8,26 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from autograder.base.wording import counted
 from autograder.checkers.history import short
-from autograder.checkers.labels import counted
 from autograder.cluster.runner.violation import cited_requirement, record_of
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.exchanges import (
+from autograder.suites.raft.explanations.exchanges import (
     Exchange,
     exchanges,
     last_replies,
     missed_reset,
     start_of_leadership,
 )
-from autograder.suites.raft.scripted_peers import accepted, agreed
-from autograder.suites.raft.timing import APPLY_LIMIT
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.harness.scripted_peers import accepted, agreed
+from autograder.suites.raft.harness.timing import APPLY_LIMIT
+from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
     RequestVote,
     describe_request,
 )
-from autograder.testing import Cluster, Failure, Kind, Violation
+from autograder.testkit import Cluster, Failure, Kind, Violation
 
 _MAX_CHANGES = 4
 _VOTES = req.ONE_VOTE, req.ONE_VOTE_DESPITE_FAULTS, req.SAVES_VOTE

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from autograder.suites.raft import wire
-from autograder.suites.raft.timing import MAX_HEARTBEAT_GAP
-from autograder.testing import Cluster
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.timing import MAX_HEARTBEAT_GAP
+from autograder.testkit import Cluster
 
 
 @dataclass

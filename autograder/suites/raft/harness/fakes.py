@@ -11,7 +11,7 @@ import msgspec
 
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.harness.wire import (
     Appended,
     Entry,
     Installed,

@@ -5,16 +5,16 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
-from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
+from autograder.base.catalog import SUITES
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft import wire
-from autograder.suites.raft.exchanges import exchanges
-from autograder.suites.raft.invariants import Figure3
-from autograder.suites.raft.timing import APPLY_LIMIT, ELECTION_LIMIT, LOSSY_ELECTION_LIMIT
-from autograder.testing import (
+from autograder.suites.raft.checks.invariants import Figure3
+from autograder.suites.raft.explanations.exchanges import exchanges
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.timing import APPLY_LIMIT, ELECTION_LIMIT, LOSSY_ELECTION_LIMIT
+from autograder.testkit import (
     Cluster,
     InstalledRule,
     Member,
@@ -25,7 +25,7 @@ from autograder.testing import (
 )
 
 ResultT = TypeVar("ResultT")
-MEMBER = f"{Path(__file__).parent}/apps/member.py:Member"
+MEMBER = f"{SUITES}/raft/apps/member.py:Member"
 RAFT = {"$class": "raft/raft.py:Raft"}
 REQUEST_TYPES = "request_vote", "append_entries", "install_snapshot"
 INVARIANTS = "What must always hold"  # a heading of the handout

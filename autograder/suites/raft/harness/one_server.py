@@ -19,14 +19,25 @@ from typing import Any, NamedTuple
 
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft import wire
-from autograder.suites.raft.evidence import add_evidence
-from autograder.suites.raft.exchanges import exchanges
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.group import MEMBER, RAFT, ServerStatus
-from autograder.suites.raft.scripted_peers import Responder, ScriptedPeers, accepted, agree, silence
-from autograder.suites.raft.timing import APPLY_LIMIT, ELECTION_LIMIT, REACTION_TIME, REPLY_LIMIT
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.explanations.evidence import add_evidence
+from autograder.suites.raft.explanations.exchanges import exchanges
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.group import MEMBER, RAFT, ServerStatus
+from autograder.suites.raft.harness.scripted_peers import (
+    Responder,
+    ScriptedPeers,
+    accepted,
+    agree,
+    silence,
+)
+from autograder.suites.raft.harness.timing import (
+    APPLY_LIMIT,
+    ELECTION_LIMIT,
+    REACTION_TIME,
+    REPLY_LIMIT,
+)
+from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
     Entry,
@@ -36,7 +47,7 @@ from autograder.suites.raft.wire import (
     Vote,
     describe_entry,
 )
-from autograder.testing import Cluster, Event, Requirement, Violation
+from autograder.testkit import Cluster, Event, Requirement, Violation
 from labs.node import RPCError
 
 

@@ -13,10 +13,10 @@ import msgspec
 from autograder.cluster.client import Client
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft import wire
-from autograder.suites.raft.exchanges import Exchange, exchanges
-from autograder.suites.raft.invariants import ScriptedFigure3
-from autograder.suites.raft.timing import (
+from autograder.suites.raft.checks.invariants import ScriptedFigure3
+from autograder.suites.raft.explanations.exchanges import Exchange, exchanges
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.timing import (
     ARRIVAL_WINDOW,
     HEARTBEAT_INTERVAL,
     MARGIN,
@@ -26,7 +26,7 @@ from autograder.suites.raft.timing import (
     REPLY_LIMIT,
     SLOW_REPLY,
 )
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
     Body,
@@ -37,7 +37,7 @@ from autograder.suites.raft.wire import (
     RequestVote,
     Vote,
 )
-from autograder.testing import Cluster, Member, Message, Requirement, Violation
+from autograder.testkit import Cluster, Member, Message, Requirement, Violation
 from labs.node import NotSupported, RPCError
 
 BodyT = TypeVar("BodyT", bound=Body)

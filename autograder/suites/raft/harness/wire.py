@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.testing import Message, NodeFault
+from autograder.testkit import Message, NodeFault
 from labs.node.messages import DECODE_ERRORS
 
 

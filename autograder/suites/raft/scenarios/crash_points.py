@@ -7,13 +7,20 @@ from copy import deepcopy
 from functools import partial
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.scripted_peers import accepted, agreed, attempt
-from autograder.suites.raft.term_scenarios import RequestBuilder
-from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT
-from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, Request, RequestVote, Vote
-from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.one_server import Harness
+from autograder.suites.raft.harness.scripted_peers import accepted, agreed, attempt
+from autograder.suites.raft.harness.timing import MAX_ELECTION_TIMEOUT
+from autograder.suites.raft.harness.wire import (
+    Entry,
+    InstallSnapshot,
+    Reply,
+    Request,
+    RequestVote,
+    Vote,
+)
+from autograder.suites.raft.scenarios.term_rules import RequestBuilder
+from autograder.testkit import DIE, GO, Cluster, CrashDecision, FileAccess
 from labs.node import RPCError
 
 _MAX_DISK_OPERATIONS = 12  # disk operations per request; later ones are not tried as crash points

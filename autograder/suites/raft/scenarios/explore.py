@@ -5,9 +5,9 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
-from autograder.suites.raft.group import Group, start
-from autograder.suites.raft.timing import APPLY_LIMIT, LOSSY_ELECTION_LIMIT
-from autograder.testing import Cluster, Event, SessionLost, scenario, within
+from autograder.suites.raft.harness.group import Group, start
+from autograder.suites.raft.harness.timing import APPLY_LIMIT, LOSSY_ELECTION_LIMIT
+from autograder.testkit import Cluster, Event, SessionLost, scenario, within
 
 _SETTLING_TIME = 0.005  # seconds before each command, for the messages in flight to arrive
 

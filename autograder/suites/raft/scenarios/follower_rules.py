@@ -5,12 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.leader_scenarios import must_converge
-from autograder.suites.raft.scripted_peers import ReceivedRequest
-from autograder.suites.raft.starting_states import Step
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.one_server import Harness
+from autograder.suites.raft.harness.scripted_peers import ReceivedRequest
+from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
     Entry,
@@ -18,7 +16,9 @@ from autograder.suites.raft.wire import (
     describe_entry,
     describe_previous,
 )
-from autograder.testing import cases
+from autograder.suites.raft.scenarios.leader_rules import must_converge
+from autograder.suites.raft.scenarios.starting_states import Step
+from autograder.testkit import cases
 from labs.node import RPCError
 
 # Commands that a careless server confuses with each other or with a no-op, or does not store faithfully.

@@ -11,21 +11,11 @@ from copy import deepcopy
 from msgspec.structs import replace
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.leader_scenarios import must_converge
-from autograder.suites.raft.scripted_peers import accepted, agree, agreed, silence
-from autograder.suites.raft.starting_states import Step
-from autograder.suites.raft.term_scenarios import (
-    ELECTION_REQUESTS,
-    SNAPSHOT_REQUESTS,
-    Requests,
-    become_candidate,
-    become_leader,
-)
-from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT, MAX_HEARTBEAT_GAP
-from autograder.suites.raft.vote_scenarios import must_grant
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.one_server import Harness
+from autograder.suites.raft.harness.scripted_peers import accepted, agree, agreed, silence
+from autograder.suites.raft.harness.timing import MAX_ELECTION_TIMEOUT, MAX_HEARTBEAT_GAP
+from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
     Entry,
@@ -35,7 +25,17 @@ from autograder.suites.raft.wire import (
     RequestVote,
     describe_entry,
 )
-from autograder.testing import cases
+from autograder.suites.raft.scenarios.leader_rules import must_converge
+from autograder.suites.raft.scenarios.starting_states import Step
+from autograder.suites.raft.scenarios.term_rules import (
+    ELECTION_REQUESTS,
+    SNAPSHOT_REQUESTS,
+    Requests,
+    become_candidate,
+    become_leader,
+)
+from autograder.suites.raft.scenarios.vote_rules import must_grant
+from autograder.testkit import cases
 from labs.node import RPCError, Unavailable
 
 _ROOM_FOR_A_TERM = 60  # bytes; too few for a second record or for the entries

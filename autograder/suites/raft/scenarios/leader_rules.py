@@ -11,11 +11,10 @@ from collections.abc import Iterable
 
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.scripted_peers import ReceivedRequest, Responder
-from autograder.suites.raft.starting_states import Step
-from autograder.suites.raft.timing import (
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.one_server import Harness
+from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, Responder
+from autograder.suites.raft.harness.timing import (
     APPLY_LIMIT,
     ELECTION_LIMIT,
     MAX_HEARTBEAT_GAP,
@@ -23,7 +22,7 @@ from autograder.suites.raft.timing import (
     REACTION_TIME,
     REPLY_LIMIT,
 )
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.harness.wire import (
     AppendEntries,
     Entry,
     InstallSnapshot,
@@ -31,7 +30,8 @@ from autograder.suites.raft.wire import (
     RequestVote,
     describe_entry,
 )
-from autograder.testing import Requirement, Violation, cases
+from autograder.suites.raft.scenarios.starting_states import Step
+from autograder.testkit import Requirement, Violation, cases
 from labs.node import RPCError, Unavailable
 
 

@@ -15,12 +15,21 @@ from functools import partial
 from typing import NamedTuple
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft import wire
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.harness import Harness, start
-from autograder.suites.raft.scripted_peers import ReceivedRequest, Responder, refuse
-from autograder.suites.raft.starting_states import Scenario
-from autograder.suites.raft.term_scenarios import (
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.one_server import Harness, start
+from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, Responder, refuse
+from autograder.suites.raft.harness.timing import (
+    ARRIVAL_WINDOW,
+    HEARTBEAT_INTERVAL,
+    LONG_OUTAGE,
+    MAX_ELECTION_TIMEOUT,
+    REACTION_TIME,
+    REPLY_LIMIT,
+)
+from autograder.suites.raft.harness.wire import AppendEntries, Reply, RequestVote
+from autograder.suites.raft.scenarios.starting_states import Scenario
+from autograder.suites.raft.scenarios.term_rules import (
     ELECTION_REQUESTS,
     LOG_REQUESTS,
     SNAPSHOT_REQUESTS,
@@ -29,17 +38,8 @@ from autograder.suites.raft.term_scenarios import (
     become_candidate,
     become_leader,
 )
-from autograder.suites.raft.timing import (
-    ARRIVAL_WINDOW,
-    HEARTBEAT_INTERVAL,
-    LONG_OUTAGE,
-    MAX_ELECTION_TIMEOUT,
-    REACTION_TIME,
-    REPLY_LIMIT,
-)
-from autograder.suites.raft.vote_scenarios import must_grant
-from autograder.suites.raft.wire import AppendEntries, Reply, RequestVote
-from autograder.testing import Cluster, Event, Message, cases
+from autograder.suites.raft.scenarios.vote_rules import must_grant
+from autograder.testkit import Cluster, Event, Message, cases
 from labs.node import RPCError, Unavailable
 
 # A leader that counts its replies at each election timeout needs two of them to miss a majority.

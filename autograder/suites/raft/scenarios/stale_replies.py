@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.group import unexpected_status
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.leader_scenarios import must_converge
-from autograder.suites.raft.scripted_peers import SENDS, ReceivedRequest, agree, refuse
-from autograder.suites.raft.starting_states import Step
-from autograder.suites.raft.term_scenarios import ROLES, become_leader
-from autograder.suites.raft.timing import ELECTION_LIMIT, REACTION_TIME
-from autograder.suites.raft.vote_scenarios import must_grant
-from autograder.suites.raft.wire import Reply, Request, RequestVote
-from autograder.testing import cases
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.group import unexpected_status
+from autograder.suites.raft.harness.one_server import Harness
+from autograder.suites.raft.harness.scripted_peers import SENDS, ReceivedRequest, agree, refuse
+from autograder.suites.raft.harness.timing import ELECTION_LIMIT, REACTION_TIME
+from autograder.suites.raft.harness.wire import Reply, Request, RequestVote
+from autograder.suites.raft.scenarios.leader_rules import must_converge
+from autograder.suites.raft.scenarios.starting_states import Step
+from autograder.suites.raft.scenarios.term_rules import ROLES, become_leader
+from autograder.suites.raft.scenarios.vote_rules import must_grant
+from autograder.testkit import cases
 
 
 async def _become_voter(harness: Harness) -> int:

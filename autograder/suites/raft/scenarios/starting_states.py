@@ -11,11 +11,11 @@ from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 from typing import NamedTuple
 
-from autograder.suites.raft.harness import Harness, start
-from autograder.suites.raft.scripted_peers import agree
-from autograder.suites.raft.timing import REACTION_TIME
-from autograder.suites.raft.wire import Entry
-from autograder.testing import Cluster
+from autograder.suites.raft.harness.one_server import Harness, start
+from autograder.suites.raft.harness.scripted_peers import agree
+from autograder.suites.raft.harness.timing import REACTION_TIME
+from autograder.suites.raft.harness.wire import Entry
+from autograder.testkit import Cluster
 
 Step = Callable[[Harness], Awaitable[None]]
 Check = Callable[[Harness, Step], Awaitable[None]]  # the second argument is the state's `interlude`

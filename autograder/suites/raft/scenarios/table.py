@@ -5,20 +5,20 @@ The tests of steps 3 and 4 run them again on a server that has restarted or has 
 
 from __future__ import annotations
 
-from autograder.suites.raft import follower_scenarios, leader_scenarios, vote_scenarios
-from autograder.suites.raft.starting_states import Check
+from autograder.suites.raft.scenarios import follower_rules, leader_rules, vote_rules
+from autograder.suites.raft.scenarios.starting_states import Check
 
 CHECKS: dict[str, Check] = {
-    "one vote per term": vote_scenarios.one_vote,
-    "election restriction": vote_scenarios.up_to_date,
-    "missing previous entry": follower_scenarios.gaps,
-    "conflicting entries": follower_scenarios.conflicts,
-    "late requests": follower_scenarios.late_requests,
-    "follower's commit index": follower_scenarios.commit_index,
-    "commit by majority": leader_scenarios.majority,
-    "entries of earlier terms": leader_scenarios.old_terms,
-    "repairing followers": leader_scenarios.repair,
-    "slow followers with empty logs": leader_scenarios.late_replies,
-    "new commands with slow followers": leader_scenarios.replies_in_flight,
-    "elected twice": leader_scenarios.requests_of_an_old_term,
+    "one vote per term": vote_rules.one_vote,
+    "election restriction": vote_rules.up_to_date,
+    "missing previous entry": follower_rules.gaps,
+    "conflicting entries": follower_rules.conflicts,
+    "late requests": follower_rules.late_requests,
+    "follower's commit index": follower_rules.commit_index,
+    "commit by majority": leader_rules.majority,
+    "entries of earlier terms": leader_rules.old_terms,
+    "repairing followers": leader_rules.repair,
+    "slow followers with empty logs": leader_rules.late_replies,
+    "new commands with slow followers": leader_rules.replies_in_flight,
+    "elected twice": leader_rules.requests_of_an_old_term,
 }

@@ -13,24 +13,17 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.scripted_peers import ReceivedRequest, accepted, agree, agreed
-from autograder.suites.raft.term_scenarios import (
-    ELECTION_REQUESTS,
-    LOG_REQUESTS,
-    RequestBuilder,
-    become_candidate,
-    become_leader,
-)
-from autograder.suites.raft.timing import (
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.one_server import Harness
+from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, accepted, agree, agreed
+from autograder.suites.raft.harness.timing import (
     APPLY_LIMIT,
     ARRIVAL_WINDOW,
     COMMIT_LIMIT,
     MAX_ELECTION_TIMEOUT,
     MAX_HEARTBEAT_GAP,
 )
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.harness.wire import (
     AppendEntries,
     Entry,
     InstallSnapshot,
@@ -38,7 +31,14 @@ from autograder.suites.raft.wire import (
     Request,
     RequestVote,
 )
-from autograder.testing import GAPS, cases
+from autograder.suites.raft.scenarios.term_rules import (
+    ELECTION_REQUESTS,
+    LOG_REQUESTS,
+    RequestBuilder,
+    become_candidate,
+    become_leader,
+)
+from autograder.testkit import GAPS, cases
 from labs.node import RPCError, Unavailable
 from labs.node.hosts.control import NO_GAP
 

@@ -7,18 +7,24 @@ from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.exchanges import Exchange
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.group import unexpected_status
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.scripted_peers import SENDS, ReceivedRequest, accepted, agreed, refuse
-from autograder.suites.raft.timing import (
+from autograder.suites.raft.explanations.exchanges import Exchange
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.group import unexpected_status
+from autograder.suites.raft.harness.one_server import Harness
+from autograder.suites.raft.harness.scripted_peers import (
+    SENDS,
+    ReceivedRequest,
+    accepted,
+    agreed,
+    refuse,
+)
+from autograder.suites.raft.harness.timing import (
     HEARTBEAT_INTERVAL,
     MAX_ELECTION_TIMEOUT,
     REACTION_TIME,
     REPLY_LIMIT,
 )
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.harness.wire import (
     AppendEntries,
     Entry,
     InstallSnapshot,
@@ -28,7 +34,7 @@ from autograder.suites.raft.wire import (
     Vote,
     describe_entry,
 )
-from autograder.testing import Requirement, Violation, cases
+from autograder.testkit import Requirement, Violation, cases
 from labs.node import RPCError
 
 # builds n3's request from the server's log and a term

@@ -11,12 +11,10 @@ from typing import Any, NamedTuple
 
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.follower_scenarios import ODD_COMMANDS
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.leader_scenarios import brings_entries, must_converge, not_caught_up
-from autograder.suites.raft.scripted_peers import ReceivedRequest, Responder
-from autograder.suites.raft.timing import (
+from autograder.suites.raft.harness.fakes import Peer
+from autograder.suites.raft.harness.one_server import Harness
+from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, Responder
+from autograder.suites.raft.harness.timing import (
     APPLY_LIMIT,
     COMMIT_LIMIT,
     ELECTION_LIMIT,
@@ -25,8 +23,14 @@ from autograder.suites.raft.timing import (
     MAX_ELECTION_TIMEOUT,
     REACTION_TIME,
 )
-from autograder.suites.raft.wire import Reply, describe_entry
-from autograder.testing import cases, pairwise
+from autograder.suites.raft.harness.wire import Reply, describe_entry
+from autograder.suites.raft.scenarios.follower_rules import ODD_COMMANDS
+from autograder.suites.raft.scenarios.leader_rules import (
+    brings_entries,
+    must_converge,
+    not_caught_up,
+)
+from autograder.testkit import cases, pairwise
 from labs.node import RPCError, Unavailable
 
 # Seconds between the commands of a stream. It begins faster than a leader's batches, and slows down to

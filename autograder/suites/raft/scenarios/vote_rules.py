@@ -6,13 +6,13 @@ import asyncio
 from contextlib import suppress
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.leader_scenarios import must_converge
-from autograder.suites.raft.scripted_peers import silence
-from autograder.suites.raft.starting_states import Step
-from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT
-from autograder.suites.raft.wire import AppendEntries, Entry, describe_entry
-from autograder.testing import Requirement
+from autograder.suites.raft.harness.one_server import Harness
+from autograder.suites.raft.harness.scripted_peers import silence
+from autograder.suites.raft.harness.timing import MAX_ELECTION_TIMEOUT
+from autograder.suites.raft.harness.wire import AppendEntries, Entry, describe_entry
+from autograder.suites.raft.scenarios.leader_rules import must_converge
+from autograder.suites.raft.scenarios.starting_states import Step
+from autograder.testkit import Requirement
 
 
 async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import enum
 
-from autograder.suites.support.endpoints import error_body, send_reply
-from autograder.suites.support.fake_store import FakeStore, decode_request
-from autograder.suites.support.requests import DEPOSED
-from autograder.testing import Cluster, Message
+from autograder.suites.support.operations.endpoints import error_body, send_reply
+from autograder.suites.support.operations.requests import DEPOSED
+from autograder.suites.support.stores.fake_store import FakeStore, decode_request
+from autograder.testkit import Cluster, Message
 from labs.node import Unavailable
 from labs.node.messages import decode_envelope
 

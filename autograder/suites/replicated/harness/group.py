@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from functools import partial
 
-from autograder.suites.replicated.diagnosis import diagnose_group, diagnose_history
-from autograder.suites.replicated.harness import SERVER, start
-from autograder.suites.support.group import Group, Workload
-from autograder.suites.support.own_group import start_own_group
-from autograder.suites.support.own_layers import uses_own_layers
-from autograder.suites.support.simulated_group import SimulatedGroup
-from autograder.suites.support.versioned_clerk import Clerk, random_updates
-from autograder.testing import Cluster
+from autograder.suites.replicated.explanations import diagnose_group, diagnose_history
+from autograder.suites.replicated.harness.servers import SERVER, start
+from autograder.suites.support.clerks.versioned_clerk import Clerk, random_updates
+from autograder.suites.support.groups.group import Group, Workload
+from autograder.suites.support.groups.simulated_group import SimulatedGroup
+from autograder.suites.support.own_layers.own_group import start_own_group
+from autograder.suites.support.own_layers.repeats import uses_own_layers
+from autograder.testkit import Cluster
 
 CLERK = "replicated/clerk.py:Clerk"
 _OWN_RAFT = {"$class": "raft/raft.py:Raft"}

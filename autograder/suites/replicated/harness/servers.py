@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from autograder.suites.support.fake_clerk import FakeClerk
-from autograder.suites.support.fake_raft import FAKE_RAFT, Entry, Server, start_server
-from autograder.suites.support.pending import operation_name
-from autograder.suites.support.requests import REPLY_LIMIT, Request
-from autograder.testing import Cluster
+from autograder.suites.support.clerks.fake_clerk import FakeClerk
+from autograder.suites.support.groups.fake_raft import FAKE_RAFT, Entry, Server, start_server
+from autograder.suites.support.operations.pending import operation_name
+from autograder.suites.support.operations.requests import REPLY_LIMIT, Request
+from autograder.testkit import Cluster
 
 SERVER = "replicated/server.py:KVServer"
 

@@ -12,11 +12,12 @@ from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
 from autograder.cluster.runner.final_checks import spread
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.diagnosis import diagnose_server
-from autograder.suites.replicated.harness import SERVER, clerk_request
-from autograder.suites.support.endpoints import attach_client
-from autograder.suites.support.fake_raft import FAKE_RAFT, Server
-from autograder.suites.support.requests import (
+from autograder.suites.replicated.explanations import diagnose_server
+from autograder.suites.replicated.harness.servers import SERVER, clerk_request
+from autograder.suites.support.groups.fake_raft import FAKE_RAFT, Server
+from autograder.suites.support.groups.scripted_group import ScriptedGroup, hand_over
+from autograder.suites.support.operations.endpoints import attach_client
+from autograder.suites.support.operations.requests import (
     MISMATCH,
     MISSING,
     OK,
@@ -27,9 +28,8 @@ from autograder.suites.support.requests import (
     call,
     is_result,
 )
-from autograder.suites.support.scripted_group import ScriptedGroup, hand_over
-from autograder.suites.support.scripts import log_step
-from autograder.testing import Cluster, verify_at_end
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.testkit import Cluster, verify_at_end
 
 ONCE_SERVER = "replicated/once.py:OnceServer"
 MAX_LOG = 1_000  # bytes

@@ -4,14 +4,20 @@ from __future__ import annotations
 
 import asyncio
 from functools import partial
-from pathlib import Path
 from typing import Any
 
+from autograder.base.catalog import SUITES
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, ServiceGroup
-from autograder.suites.support import rsm_requirements as rsm
-from autograder.suites.support.fake_raft import Server, apply_after
-from autograder.suites.support.requests import (
+from autograder.suites.replicated.harness.services import (
+    MAX_LOG,
+    PADDING,
+    RETRY_LIMIT,
+    ServiceGroup,
+)
+from autograder.suites.support.groups import rsm_requirements as rsm
+from autograder.suites.support.groups.fake_raft import Server, apply_after
+from autograder.suites.support.groups.scripted_group import restart
+from autograder.suites.support.operations.requests import (
     MISMATCH,
     OK,
     Outcome,
@@ -19,10 +25,9 @@ from autograder.suites.support.requests import (
     RequestFailed,
     is_result,
 )
-from autograder.suites.support.scripted_group import restart
-from autograder.testing import Cluster, Violation, cases, pairwise
+from autograder.testkit import Cluster, Violation, cases, pairwise
 
-_COUNTER = f"{Path(__file__).parent / 'apps' / 'counter.py'}:CounterServer"
+_COUNTER = f"{SUITES}/replicated/apps/counter.py:CounterServer"
 
 # The number of commands that are submitted before any commits, and how many commit in each step.
 _LOADS = {

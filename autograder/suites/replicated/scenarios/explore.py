@@ -6,13 +6,13 @@ import asyncio
 
 from autograder.checkers import KeyValue, VersionedStore
 from autograder.explorer.schedule import KINDS
-from autograder.suites.kv.explore import race
+from autograder.suites.kv.scenarios.explore import race
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.group import CLERK, start_group, start_own
-from autograder.suites.replicated.services import ONCE_SERVER
-from autograder.suites.support.group import Group
-from autograder.suites.support.versioned_clerk import OPERATION_TIMEOUT, Clerk
-from autograder.testing import Cluster, assert_linearizable, no_faults, scenario, within
+from autograder.suites.replicated.harness.group import CLERK, start_group, start_own
+from autograder.suites.replicated.harness.services import ONCE_SERVER
+from autograder.suites.support.clerks.versioned_clerk import OPERATION_TIMEOUT, Clerk
+from autograder.suites.support.groups.group import Group
+from autograder.testkit import Cluster, assert_linearizable, no_faults, scenario, within
 
 
 @scenario("drop", "delay", "duplicate", "crash", faults=1, never_duplicate=["put"])

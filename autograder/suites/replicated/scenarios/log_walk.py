@@ -13,10 +13,11 @@ from random import Random
 from typing import Any
 
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.scenarios import MAX_COMMIT_DELAY
-from autograder.suites.replicated.services import ServiceGroup
-from autograder.suites.support.fake_raft import Server, Step, apply_after
-from autograder.suites.support.requests import (
+from autograder.suites.replicated.harness.services import ServiceGroup
+from autograder.suites.replicated.scenarios.reply_rules import MAX_COMMIT_DELAY
+from autograder.suites.support.groups.fake_raft import Server, Step, apply_after
+from autograder.suites.support.groups.scripted_group import skip_time
+from autograder.suites.support.operations.requests import (
     DEPOSED,
     REPLY_LIMIT,
     UNAVAILABLE,
@@ -25,8 +26,7 @@ from autograder.suites.support.requests import (
     describe,
     is_result,
 )
-from autograder.suites.support.scripted_group import skip_time
-from autograder.suites.support.walks import Walk, action
+from autograder.suites.support.scenarios.walks import Walk, action
 
 Args = tuple[Any, ...]
 Executed = tuple[Args, ...]  # the requests that have taken effect, in order

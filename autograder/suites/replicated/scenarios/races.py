@@ -11,12 +11,19 @@ from collections.abc import Awaitable, Callable, Coroutine
 from functools import partial
 from typing import Any, TypeVar
 
-from autograder.suites.replicated.scenarios import MAX_COMMIT_DELAY
-from autograder.suites.replicated.services import KVGroup
-from autograder.suites.support.fake_raft import Server, Step
-from autograder.suites.support.races import closing_unstarted
-from autograder.suites.support.requests import MISSING, OK, REPLY_LIMIT, Outcome, Request, describe
-from autograder.testing import GAPS, cases
+from autograder.suites.replicated.harness.services import KVGroup
+from autograder.suites.replicated.scenarios.reply_rules import MAX_COMMIT_DELAY
+from autograder.suites.support.groups.fake_raft import Server, Step
+from autograder.suites.support.operations.requests import (
+    MISSING,
+    OK,
+    REPLY_LIMIT,
+    Outcome,
+    Request,
+    describe,
+)
+from autograder.suites.support.scenarios.races import closing_unstarted
+from autograder.testkit import GAPS, cases
 from labs.node import RPCError
 
 ResultT = TypeVar("ResultT")

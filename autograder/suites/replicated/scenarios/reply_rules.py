@@ -9,8 +9,9 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any, NamedTuple
 
-from autograder.suites.replicated.services import KVGroup
-from autograder.suites.support.requests import (
+from autograder.suites.replicated.harness.services import KVGroup
+from autograder.suites.support.groups.scripted_group import fail_over, pause
+from autograder.suites.support.operations.requests import (
     DEPOSED,
     MISMATCH,
     MISSING,
@@ -21,9 +22,8 @@ from autograder.suites.support.requests import (
     Request,
     call,
 )
-from autograder.suites.support.scripted_group import fail_over, pause
-from autograder.suites.support.traffic import HOP
-from autograder.testing import cases
+from autograder.suites.support.operations.traffic import HOP
+from autograder.testkit import cases
 
 # Rule 1 lets a server reply with Deposed after 1 s, so only a shorter wait must end with a result.
 MAX_COMMIT_DELAY = 0.9 * REPLY_LIMIT

@@ -4,11 +4,16 @@ from __future__ import annotations
 
 from random import Random
 
-from autograder.suites.replicated.log_walk import Args, Effect, Executed, LogWalk
-from autograder.suites.replicated.services import PADDING, OnceGroup, Operation, ServiceGroup
-from autograder.suites.support.requests import MISMATCH, MISSING, OK
-from autograder.suites.support.store_models import TEXTS
-from autograder.suites.support.walks import run_walks
+from autograder.suites.replicated.harness.services import (
+    PADDING,
+    OnceGroup,
+    Operation,
+    ServiceGroup,
+)
+from autograder.suites.replicated.scenarios.log_walk import Args, Effect, Executed, LogWalk
+from autograder.suites.support.operations.requests import MISMATCH, MISSING, OK
+from autograder.suites.support.scenarios.walks import run_walks
+from autograder.suites.support.stores.store_models import TEXTS
 
 _STEPS = 16
 _VALUES = "", "", "a", "0", "null", ' "a":b,|\\\n', "\0\u00e4\U0001f511 ", PADDING, 12 * PADDING

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections import Counter
-from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
+from autograder.base.catalog import SUITES
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import SHARDS, fewest_moves
-from autograder.testing import Cluster, Session, Violation
+from autograder.suites.shards.harness.configs import SHARDS, fewest_moves
+from autograder.testkit import Cluster, Session, Violation
 
-SPREADER = f"{Path(__file__).parent / 'apps' / 'users.py'}:Spreader"
+SPREADER = f"{SUITES}/shards/apps/users.py:Spreader"
 _MAX_GROUPS = SHARDS + 3  # the most groups at once; more than there are shards
 _CHANGES = 60
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from autograder.testing import Requirement
+from autograder.testkit import Requirement
 
 
 class Deviations:

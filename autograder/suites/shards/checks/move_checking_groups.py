@@ -9,12 +9,12 @@ import msgspec
 
 from autograder.checkers.history import short
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import SHARDS
-from autograder.suites.shards.deviations import Deviations
-from autograder.suites.shards.fakes import ConfigStore, FakeGroupsBase
-from autograder.suites.support.endpoints import send_reply
-from autograder.suites.support.fake_store import HandledRequest, ReplyMode
-from autograder.testing import Cluster, Message
+from autograder.suites.shards.checks.deviations import Deviations
+from autograder.suites.shards.harness.configs import SHARDS
+from autograder.suites.shards.harness.fakes import ConfigStore, FakeGroupsBase
+from autograder.suites.support.operations.endpoints import send_reply
+from autograder.suites.support.stores.fake_store import HandledRequest, ReplyMode
+from autograder.testkit import Cluster, Message
 from labs.node.messages import decode_envelope
 
 _decode = msgspec.json.Decoder(dict[str, Any]).decode

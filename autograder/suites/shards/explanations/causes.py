@@ -11,12 +11,12 @@ from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import format_call
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.config_history import name_with_config
-from autograder.suites.shards.configs import shard_of
-from autograder.suites.support.attempts import describe_attempts
-from autograder.suites.support.exchanges import Exchange, find_exchange, read_exchanges
-from autograder.suites.support.raft_calls import describe_restore, excerpt
-from autograder.suites.support.requests import (
+from autograder.suites.shards.explanations.config_history import name_with_config
+from autograder.suites.shards.harness.configs import shard_of
+from autograder.suites.support.explanations.attempts import describe_attempts
+from autograder.suites.support.explanations.exchanges import Exchange, find_exchange, read_exchanges
+from autograder.suites.support.explanations.raft_calls import describe_restore, excerpt
+from autograder.suites.support.operations.requests import (
     DEPOSED,
     MISMATCH,
     MISSING,
@@ -26,8 +26,8 @@ from autograder.suites.support.requests import (
     describe,
     is_result,
 )
-from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.testing import Cluster, Requirement, Violation
+from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.testkit import Cluster, Requirement, Violation
 
 BYSTANDER = "bystander"  # the client of the gets whose results no test checks
 _STEPS = "freeze", "install", "delete"

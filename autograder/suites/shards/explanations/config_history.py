@@ -12,11 +12,11 @@ import msgspec
 from autograder.cluster.runner.judgment import failure_message
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import KEY, SHARDS, Config
-from autograder.suites.support.attempts import Body, message_name
-from autograder.suites.support.fake_store import FakeStore, HandledRequest, Put
-from autograder.suites.support.requests import RequestFailed
-from autograder.testing import Cluster, Kind, NodeFault, Requirement, Violation
+from autograder.suites.shards.harness.configs import KEY, SHARDS, Config
+from autograder.suites.support.explanations.attempts import Body, message_name
+from autograder.suites.support.operations.requests import RequestFailed
+from autograder.suites.support.stores.fake_store import FakeStore, HandledRequest, Put
+from autograder.testkit import Cluster, Kind, NodeFault, Requirement, Violation
 
 _Step = tuple[str, int, int]  # a request's type, shard and configuration number
 

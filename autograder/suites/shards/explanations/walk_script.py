@@ -9,8 +9,8 @@ import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from autograder.suites.shards.scripted import Get, Operation, Put, Step
-from autograder.suites.support.requests import OK, Outcome
+from autograder.suites.shards.harness.scripted import Get, Operation, Put, Step
+from autograder.suites.support.operations.requests import OK, Outcome
 
 OVERLAPS = ", and is committed with the next request"
 _MOVE = re.compile(

@@ -8,22 +8,22 @@ from contextlib import contextmanager
 from functools import partial
 from itertools import count
 from operator import length_hint
-from pathlib import Path
 from typing import Any, NamedTuple
 
+from autograder.base.catalog import SUITES
 from autograder.checkers import MAYBE
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import SHARDS, Config, key_in, shard_of
-from autograder.suites.shards.deviations import Deviations
-from autograder.suites.shards.diagnosis import diagnose_clerk
-from autograder.suites.shards.fakes import ConfigStore, FakeGroups
-from autograder.suites.support.rates import BURST_FACTOR
-from autograder.suites.support.requests import Outcome, Request, RequestFailed, invoke
-from autograder.suites.support.scripted_group import skip_time
-from autograder.suites.support.versioned_clerk import is_harmless_maybe
-from autograder.testing import Cluster, Session, verify_at_end
+from autograder.suites.shards.checks.deviations import Deviations
+from autograder.suites.shards.explanations.causes import diagnose_clerk
+from autograder.suites.shards.harness.configs import SHARDS, Config, key_in, shard_of
+from autograder.suites.shards.harness.fakes import ConfigStore, FakeGroups
+from autograder.suites.support.clerks.versioned_clerk import is_harmless_maybe
+from autograder.suites.support.groups.scripted_group import skip_time
+from autograder.suites.support.operations.rates import BURST_FACTOR
+from autograder.suites.support.operations.requests import Outcome, Request, RequestFailed, invoke
+from autograder.testkit import Cluster, Session, verify_at_end
 
-_CLIENT = f"{Path(__file__).parent / 'apps' / 'users.py'}:Client"
+_CLIENT = f"{SUITES}/shards/apps/users.py:Client"
 FIND_LIMIT = 1.0  # seconds for an operation if the shard can be found
 FAILOVER_LIMIT = 3.0  # seconds for an operation if one of two groups is down
 _MAX_RATE = 100  # limit on the requests per second for one operation

@@ -5,29 +5,29 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager
-from pathlib import Path
 from random import Random
 from string import digits
 from typing import Any
 
 from msgspec.structs import replace
 
+from autograder.base.catalog import SUITES
 from autograder.checkers import Operation
 from autograder.cluster.runner.judgment import failure_message
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.assignments import Change, random_changes
-from autograder.suites.shards.config_history import name_with_config, stored_configs
-from autograder.suites.shards.configs import SHARDS, Config
-from autograder.suites.shards.fakes import ConfigStore
-from autograder.suites.shards.move_checking_groups import MoveCheckingGroups
-from autograder.suites.support.attempts import describe_attempts
-from autograder.suites.support.pauses import PausePoint
-from autograder.suites.support.requests import OK, Request, RequestFailed
-from autograder.suites.support.scripts import log_step
-from autograder.testing import Cluster, Event, Member, Message, Violation, verify_at_end
+from autograder.suites.shards.checks.assignments import Change, random_changes
+from autograder.suites.shards.checks.move_checking_groups import MoveCheckingGroups
+from autograder.suites.shards.explanations.config_history import name_with_config, stored_configs
+from autograder.suites.shards.harness.configs import SHARDS, Config
+from autograder.suites.shards.harness.fakes import ConfigStore
+from autograder.suites.support.explanations.attempts import describe_attempts
+from autograder.suites.support.operations.requests import OK, Request, RequestFailed
+from autograder.suites.support.scenarios.pauses import PausePoint
+from autograder.suites.support.scenarios.scripts import log_step
+from autograder.testkit import Cluster, Event, Member, Message, Violation, verify_at_end
 
-_ADMINISTRATOR = f"{Path(__file__).parent / 'apps' / 'users.py'}:Administrator"
+_ADMINISTRATOR = f"{SUITES}/shards/apps/users.py:Administrator"
 CHANGE_LIMIT = 5.0  # seconds for a reconfiguration if all groups reply
 _FIRST_CHANGES = (
     *(("join", groups[-1], groups) for groups in ("A", "AB", "ABC", "ABCD")),

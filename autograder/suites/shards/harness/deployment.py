@@ -6,25 +6,25 @@ import asyncio
 import math
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from pathlib import Path
 from random import Random
 from typing import Any
 
+from autograder.base.catalog import SUITES
 from autograder.checkers import VersionedStore
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import SHARDS, key_in
-from autograder.suites.shards.diagnosis import diagnose_store
-from autograder.suites.shards.fakes import ConfigStore
-from autograder.suites.shards.harness import SERVER, start_group
-from autograder.suites.support.fake_log import FAKE_LOG, PATIENT_ASK
-from autograder.suites.support.fake_store import Policy, no_faults
-from autograder.suites.support.group import Group, Workload
-from autograder.suites.support.own_group import OWN_LOG, start_own_group
-from autograder.suites.support.own_layers import uses_own_layers
-from autograder.suites.support.requests import WRONG_GROUP
-from autograder.suites.support.stalls import end_after_stall
-from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import (
+from autograder.suites.shards.explanations.causes import diagnose_store
+from autograder.suites.shards.harness.configs import SHARDS, key_in
+from autograder.suites.shards.harness.fakes import ConfigStore
+from autograder.suites.shards.harness.groups import SERVER, start_group
+from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
+from autograder.suites.support.groups.fake_log import FAKE_LOG, PATIENT_ASK
+from autograder.suites.support.groups.group import Group, Workload
+from autograder.suites.support.operations.requests import WRONG_GROUP
+from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.suites.support.own_layers.own_group import OWN_LOG, start_own_group
+from autograder.suites.support.own_layers.repeats import uses_own_layers
+from autograder.suites.support.stores.fake_store import Policy, no_faults
+from autograder.testkit import (
     Cluster,
     Member,
     Message,
@@ -34,7 +34,7 @@ from autograder.testing import (
     within,
 )
 
-_USERS = Path(__file__).parent / "apps" / "users.py"
+_USERS = SUITES / "shards" / "apps" / "users.py"
 _CLIENT, _ADMINISTRATOR = f"{_USERS}:Client", f"{_USERS}:Administrator"
 _KEYS = [key_in(shard) for shard in range(SHARDS)]
 CHANGE_LIMIT = 300.0  # seconds within which a reconfiguration must complete

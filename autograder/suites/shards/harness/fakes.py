@@ -13,14 +13,18 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.wording import join_names
 from autograder.checkers import MAYBE
 from autograder.checkers.history import format_call, short
-from autograder.checkers.labels import join_names
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.config_history import diagnose_controllers, stored_configs
-from autograder.suites.shards.configs import KEY, SHARDS, Config, shard_of
-from autograder.suites.support.endpoints import error_body, send_reply
-from autograder.suites.support.fake_store import (
+from autograder.suites.shards.explanations.config_history import (
+    diagnose_controllers,
+    stored_configs,
+)
+from autograder.suites.shards.harness.configs import KEY, SHARDS, Config, shard_of
+from autograder.suites.support.operations.endpoints import error_body, send_reply
+from autograder.suites.support.operations.requests import WRONG_GROUP
+from autograder.suites.support.stores.fake_store import (
     FakeStore,
     Get,
     Policy,
@@ -28,8 +32,7 @@ from autograder.suites.support.fake_store import (
     decode_request,
     no_faults,
 )
-from autograder.suites.support.requests import WRONG_GROUP
-from autograder.testing import Cluster, Message, Violation
+from autograder.testkit import Cluster, Message, Violation
 from labs.node.messages import decode_envelope
 
 decode = msgspec.json.Decoder(dict[str, Any]).decode

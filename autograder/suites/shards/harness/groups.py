@@ -7,13 +7,13 @@ from typing import Any
 
 from autograder.checkers.history import short
 from autograder.cluster.client import Client
-from autograder.suites.support.endpoints import attach_client
-from autograder.suites.support.fake_log import FAKE_LOG
-from autograder.suites.support.fake_raft import start_server
-from autograder.suites.support.group import Group
-from autograder.suites.support.requests import OK, Outcome, describe
-from autograder.suites.support.simulated_group import SimulatedGroup
-from autograder.testing import Cluster
+from autograder.suites.support.groups.fake_log import FAKE_LOG
+from autograder.suites.support.groups.fake_raft import start_server
+from autograder.suites.support.groups.group import Group
+from autograder.suites.support.groups.simulated_group import SimulatedGroup
+from autograder.suites.support.operations.endpoints import attach_client
+from autograder.suites.support.operations.requests import OK, Outcome, describe
+from autograder.testkit import Cluster
 from labs.node import CallTimeout, RPCError
 
 SERVER = "shards/server.py:ShardServer"

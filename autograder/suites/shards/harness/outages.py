@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from autograder.suites.support.requests import Request
-from autograder.suites.support.scripted_group import skip_time
-from autograder.testing import Cluster, Member
+from autograder.suites.support.groups.scripted_group import skip_time
+from autograder.suites.support.operations.requests import Request
+from autograder.testkit import Cluster, Member
 
 _PAUSES = 220  # each ends a timeout or a sleep, so they allow over a hundred attempts
 _ROUND_TRIP = 0.002  # seconds

@@ -11,14 +11,15 @@ from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
-from autograder.suites.shards.configs import shard_of
-from autograder.suites.shards.diagnosis import diagnose_server
-from autograder.suites.shards.harness import SERVER
-from autograder.suites.support import scripted_group
-from autograder.suites.support.endpoints import attach_client
-from autograder.suites.support.fake_log import FAKE_LOG
-from autograder.suites.support.fake_raft import Server
-from autograder.suites.support.requests import (
+from autograder.suites.shards.explanations.causes import diagnose_server
+from autograder.suites.shards.harness.configs import shard_of
+from autograder.suites.shards.harness.groups import SERVER
+from autograder.suites.support.groups import scripted_group
+from autograder.suites.support.groups.fake_log import FAKE_LOG
+from autograder.suites.support.groups.fake_raft import Server
+from autograder.suites.support.groups.scripted_group import ScriptedGroup, Transition
+from autograder.suites.support.operations.endpoints import attach_client
+from autograder.suites.support.operations.requests import (
     DEPOSED,
     MISMATCH,
     MISSING,
@@ -32,8 +33,7 @@ from autograder.suites.support.requests import (
     describe,
     is_result,
 )
-from autograder.suites.support.scripted_group import ScriptedGroup, Transition
-from autograder.testing import Cluster, cases, verify_at_end
+from autograder.testkit import Cluster, cases, verify_at_end
 
 RETRYABLE = UNAVAILABLE, DEPOSED  # errors after which a client tries another server
 _FINAL_KEYS, _LONG_KEY = 40, 1_000  # the final checks skip further and longer keys, to save time

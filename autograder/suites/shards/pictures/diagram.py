@@ -12,8 +12,8 @@ from autograder.report.events.folding import select_events
 from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span, find_spans
 from autograder.report.events.timeline import LaneIndexes, Timeline
-from autograder.suites.shards.configs import KEY, shard_of
-from autograder.testing import Event
+from autograder.suites.shards.harness.configs import KEY, shard_of
+from autograder.testkit import Event
 
 _CLIENT_REQUESTS = "get", "put"
 # a group's replies on gaining and losing a shard

@@ -9,19 +9,25 @@ from msgspec.structs import replace
 
 from autograder.checkers.history import format_call
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.clerk_harness import (
+from autograder.suites.shards.harness.clerks import (
     FAILOVER_LIMIT,
     FIND_LIMIT,
     IN_FLIGHT,
     ClerkHarness,
     Kind,
 )
-from autograder.suites.shards.configs import SHARDS, Config, key_in, shard_of
-from autograder.suites.support.clerk_contract import Breach, ClerkContract
-from autograder.suites.support.clerk_walk import run_clerk_walks
-from autograder.suites.support.requests import MISMATCH, MISSING, OK, WRONG_GROUP, Request
-from autograder.suites.support.scripted_group import skip_time
-from autograder.suites.support.walks import Walk, action
+from autograder.suites.shards.harness.configs import SHARDS, Config, key_in, shard_of
+from autograder.suites.support.clerks.contract import Breach, ClerkContract
+from autograder.suites.support.clerks.walk import run_clerk_walks
+from autograder.suites.support.groups.scripted_group import skip_time
+from autograder.suites.support.operations.requests import (
+    MISMATCH,
+    MISSING,
+    OK,
+    WRONG_GROUP,
+    Request,
+)
+from autograder.suites.support.scenarios.walks import Walk, action
 
 _IDLE_TIME = 3_000  # seconds; less than the timeout of the configuration store's clerk
 _CONTRACT = ClerkContract(

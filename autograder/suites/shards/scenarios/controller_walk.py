@@ -12,14 +12,14 @@ from dataclasses import dataclass, field
 from random import Random
 
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import KEY, Config
-from autograder.suites.shards.controller_harness import CHANGE_LIMIT, STEPS, ControllerHarness
-from autograder.suites.support.fake_store import HandledRequest, ReplyMode
-from autograder.suites.support.pauses import PausePoint
-from autograder.suites.support.requests import OK, Request
-from autograder.suites.support.scripted_group import skip_time
-from autograder.suites.support.walks import Walk, action
-from autograder.testing import Member
+from autograder.suites.shards.harness.configs import KEY, Config
+from autograder.suites.shards.harness.controllers import CHANGE_LIMIT, STEPS, ControllerHarness
+from autograder.suites.support.groups.scripted_group import skip_time
+from autograder.suites.support.operations.requests import OK, Request
+from autograder.suites.support.scenarios.pauses import PausePoint
+from autograder.suites.support.scenarios.walks import Walk, action
+from autograder.suites.support.stores.fake_store import HandledRequest, ReplyMode
+from autograder.testkit import Member
 
 GROUPS = "A", "B", "C", "D", "BC"  # A never leaves, and the last name contains two others
 OPPOSITE = {"join": "leave", "leave": "join"}

@@ -5,10 +5,16 @@ from __future__ import annotations
 from contextlib import suppress
 
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import key_in
-from autograder.suites.shards.scripted import NO_FAULTS, Get, ShardGroup, Step
-from autograder.suites.support import scripted_group
-from autograder.suites.support.requests import MISSING, OK, WRONG_GROUP, Outcome, RequestFailed
+from autograder.suites.shards.harness.configs import key_in
+from autograder.suites.shards.harness.scripted import NO_FAULTS, Get, ShardGroup, Step
+from autograder.suites.support.groups import scripted_group
+from autograder.suites.support.operations.requests import (
+    MISSING,
+    OK,
+    WRONG_GROUP,
+    Outcome,
+    RequestFailed,
+)
 
 _OTHER_CLIENTS = 1_050  # clients that write between a put and its duplicate
 

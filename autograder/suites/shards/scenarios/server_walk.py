@@ -8,9 +8,10 @@ from itertools import count, islice
 from random import Random
 
 from autograder.checkers.history import format_call
-from autograder.suites.shards.configs import SHARDS, key_in, shard_of
-from autograder.suites.shards.diagnosis import BYSTANDER
-from autograder.suites.shards.scripted import (
+from autograder.suites.shards.explanations.causes import BYSTANDER
+from autograder.suites.shards.explanations.walk_script import OVERLAPS, Logged, shorten
+from autograder.suites.shards.harness.configs import SHARDS, key_in, shard_of
+from autograder.suites.shards.harness.scripted import (
     DELIVERIES,
     Get,
     Operation,
@@ -19,9 +20,9 @@ from autograder.suites.shards.scripted import (
     Step,
     state_of,
 )
-from autograder.suites.shards.walk_script import OVERLAPS, Logged, shorten
-from autograder.suites.support import scripted_group
-from autograder.suites.support.requests import (
+from autograder.suites.support.groups import scripted_group
+from autograder.suites.support.groups.scripted_group import ScriptedGroup, Transition
+from autograder.suites.support.operations.requests import (
     MISMATCH,
     MISSING,
     OK,
@@ -30,10 +31,9 @@ from autograder.suites.support.requests import (
     Request,
     RequestFailed,
 )
-from autograder.suites.support.scripted_group import ScriptedGroup, Transition
-from autograder.suites.support.server_walk import Sent, ServerWalk
-from autograder.suites.support.store_models import draw_values
-from autograder.suites.support.walks import Walk, action, run_walks
+from autograder.suites.support.scenarios.walks import Walk, action, run_walks
+from autograder.suites.support.stores.server_walk import Sent, ServerWalk
+from autograder.suites.support.stores.store_models import draw_values
 
 _KEY_PREFIXES = "k", "K ", "", "a:b/", '"\\', "\xe9", "_"
 _NUMBER_GAPS = 1, 1, 1, 7, 1_000  # a clerk's other puts go to other shards

@@ -13,9 +13,9 @@ from dataclasses import replace
 from random import Random
 from typing import Any, NamedTuple, Protocol
 
-from autograder.error_codes import STORAGE_DAMAGED, STORAGE_FAILED, ErrorTable
+from autograder.base.error_codes import STORAGE_DAMAGED, STORAGE_FAILED, ErrorTable
 from autograder.suites.storage import requirements as req
-from autograder.testing import Kind, Requirement
+from autograder.testkit import Kind, Requirement
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
 FAILED, DAMAGED = STORAGE_FAILED, STORAGE_DAMAGED

@@ -12,8 +12,8 @@ from random import Random
 from typing import Any
 
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.conformance import describe_difference
-from autograder.suites.storage.crash_simulation import (
+from autograder.suites.storage.checks.conformance import describe_difference
+from autograder.suites.storage.checks.crash_simulation import (
     CrashStore,
     RecoveryChecker,
     power_failures,

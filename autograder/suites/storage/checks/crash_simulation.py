@@ -16,7 +16,7 @@ from typing import NamedTuple, Protocol
 
 from autograder.checkers import Operation
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.conformance import (
+from autograder.suites.storage.checks.conformance import (
     Entry,
     Store,
     describe_difference,
@@ -25,7 +25,7 @@ from autograder.suites.storage.conformance import (
     short,
     unexpected,
 )
-from autograder.testing import SimulatedDisk
+from autograder.testkit import SimulatedDisk
 from labs.node import Disk, RPCError
 from labs.node.disk import DiskOperation
 

@@ -11,8 +11,8 @@ import msgspec
 from autograder.checkers import Operation
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.conformance import Entry, describe_difference, short
-from autograder.testing import SimulatedDisk
+from autograder.suites.storage.checks.conformance import Entry, describe_difference, short
+from autograder.testkit import SimulatedDisk
 from labs.node import Disk
 
 FILE = "store.json"

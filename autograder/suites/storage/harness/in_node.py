@@ -3,23 +3,28 @@
 from __future__ import annotations
 
 from itertools import groupby, takewhile
-from pathlib import Path
 from typing import Any
 
 from msgspec.structs import replace
 
+from autograder.base.catalog import SUITES
 from autograder.checkers import Operation
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.conformance import DAMAGED as DAMAGED
-from autograder.suites.storage.conformance import FAILED as FAILED
-from autograder.suites.storage.conformance import Entries, Entry, describe_outcome, unexpected
-from autograder.suites.storage.json_file import FILE, describe_content, is_json, problem_with
-from autograder.suites.support.wire import cites
-from autograder.testing import Cluster, FileAccess, Session, Violation
+from autograder.suites.storage.checks.conformance import DAMAGED as DAMAGED
+from autograder.suites.storage.checks.conformance import FAILED as FAILED
+from autograder.suites.storage.checks.conformance import (
+    Entries,
+    Entry,
+    describe_outcome,
+    unexpected,
+)
+from autograder.suites.storage.checks.json_file import FILE, describe_content, is_json, problem_with
+from autograder.suites.support.explanations.wire import cites
+from autograder.testkit import Cluster, FileAccess, Session, Violation
 from labs.node import RPCError
 
-APPS = Path(__file__).parent / "apps"
+APPS = SUITES / "storage" / "apps"
 STORAGE = {"$class": "storage/file.py:FileStorage"}
 _ACTIONS = {
     "open": "opening the storage",

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.conformance import Entry, describe_difference
-from autograder.suites.storage.in_node import NodeStorage
-from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, SessionLost
+from autograder.suites.storage.checks.conformance import Entry, describe_difference
+from autograder.suites.storage.harness.in_node import NodeStorage
+from autograder.testkit import DIE, GO, Cluster, CrashDecision, FileAccess, SessionLost
 from labs.node import Disk
 
 KEY = "k"

@@ -7,8 +7,8 @@ from random import Random
 
 from autograder.checkers import VersionedStore
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.in_node import APPS, STORAGE
-from autograder.testing import (
+from autograder.suites.storage.harness.in_node import APPS, STORAGE
+from autograder.testkit import (
     DIE,
     GO,
     Cluster,

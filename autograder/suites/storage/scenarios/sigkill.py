@@ -22,7 +22,7 @@ from multiprocess import get_context
 from multiprocess.connection import Connection, wait
 
 from autograder.checkers import History, VersionedStore
-from autograder.testing import assert_linearizable
+from autograder.testkit import assert_linearizable
 from labs.node import KeyDoesNotExist, PreconditionFailed, messages
 from labs.node.hosts import load, stdio
 from labs.node.hosts.standalone_base import explain

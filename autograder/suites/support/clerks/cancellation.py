@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any
 
-from autograder.suites.support.requests import invoke
-from autograder.testing import Cluster, Session, within
+from autograder.base.catalog import SUITES
+from autograder.suites.support.operations.requests import invoke
+from autograder.testkit import Cluster, Session, within
 
-CANCELABLE = f"{Path(__file__).parents[1]}/support/apps/cancelable.py:Clerk"
+CANCELABLE = f"{SUITES}/support/apps/cancelable.py:Clerk"
 CANCELED = 1099  # the error code with which that program ends a canceled call
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from itertools import groupby
 
 from autograder.checkers import MAYBE
-from autograder.suites.support.requests import (
+from autograder.suites.support.operations.requests import (
     DEPOSED,
     MISMATCH,
     MISSING,
@@ -20,8 +20,8 @@ from autograder.suites.support.requests import (
     describe,
     is_result,
 )
-from autograder.suites.support.store_models import Command, StoreModel, VersionedModel
-from autograder.testing import Requirement, Session
+from autograder.suites.support.stores.store_models import Command, StoreModel, VersionedModel
+from autograder.testkit import Requirement, Session
 
 PROMPT = 0.01  # seconds for which any clerk waits for a reply
 _REJECTIONS = {MISSING, MISMATCH}

@@ -10,10 +10,10 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers import Operation
-from autograder.suites.support.endpoints import attach_client
-from autograder.suites.support.pending import operation_name
-from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.testing import Cluster, Member, NodeFault
+from autograder.suites.support.operations.endpoints import attach_client
+from autograder.suites.support.operations.pending import operation_name
+from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.testkit import Cluster, Member, NodeFault
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
 from labs.node.type_errors import explain

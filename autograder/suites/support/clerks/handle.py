@@ -9,11 +9,11 @@ import asyncio
 from collections.abc import Collection
 from typing import Any
 
-from autograder.error_codes import error_name
-from autograder.suites.support.fake_clerk import FakeClerk
-from autograder.suites.support.pending import operation_name, overdue
-from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.testing import Cluster, Member, Session, Violation
+from autograder.base.error_codes import error_name
+from autograder.suites.support.clerks.fake_clerk import FakeClerk
+from autograder.suites.support.operations.pending import operation_name, overdue
+from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.testkit import Cluster, Member, Session, Violation
 from labs.node import CallTimeout, RPCError
 
 

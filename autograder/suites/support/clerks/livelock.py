@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from autograder.suites.support.clerk_contract import PROMPT
-from autograder.suites.support.pending import operation_name
-from autograder.suites.support.requests import UNAVAILABLE
-from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.testing import Cluster, Event
+from autograder.suites.support.clerks.contract import PROMPT
+from autograder.suites.support.operations.pending import operation_name
+from autograder.suites.support.operations.requests import UNAVAILABLE
+from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.testkit import Cluster, Event
 
 
 class LivelockMonitor:

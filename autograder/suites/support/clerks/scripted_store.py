@@ -8,16 +8,16 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
-from autograder.suites.support.clerk_contract import (
+from autograder.suites.support.clerks.contract import (
     Attempt,
     Breach,
     ClerkCall,
     ClerkContract,
     breaches,
 )
-from autograder.suites.support.endpoints import error_body, send_reply
-from autograder.suites.support.pending import operation_name
-from autograder.suites.support.requests import (
+from autograder.suites.support.operations.endpoints import error_body, send_reply
+from autograder.suites.support.operations.pending import operation_name
+from autograder.suites.support.operations.requests import (
     OK,
     OLD_REQUEST,
     TIMEOUT,
@@ -25,8 +25,8 @@ from autograder.suites.support.requests import (
     describe,
     is_result,
 )
-from autograder.suites.support.store_models import Command, VersionedModel
-from autograder.testing import Cluster, Event, Message, Session, Violation
+from autograder.suites.support.stores.store_models import Command, VersionedModel
+from autograder.testkit import Cluster, Event, Message, Session, Violation
 from labs.node import MalformedRequest, RPCError
 
 _SLACK = 0.1  # seconds that a clerk may need to send a retry

@@ -7,11 +7,11 @@ from typing import Any, NamedTuple
 
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
-from autograder.suites.support.clerks import ClerkHandle
-from autograder.suites.support.fake_clerk import FakeClerk
-from autograder.suites.support.pending import PendingOperation, operation_name, overdue
-from autograder.suites.support.symptoms import Symptom
-from autograder.testing import Cluster, Session, Violation
+from autograder.suites.support.clerks.fake_clerk import FakeClerk
+from autograder.suites.support.clerks.handle import ClerkHandle
+from autograder.suites.support.operations.pending import PendingOperation, operation_name, overdue
+from autograder.suites.support.stores.symptoms import Symptom
+from autograder.testkit import Cluster, Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError
 
 MAX_RETRY_INTERVAL = 5.0  # seconds between two attempts

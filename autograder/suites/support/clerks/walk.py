@@ -9,12 +9,12 @@ from itertools import groupby
 from random import Random
 
 from autograder.checkers.history import format_call
-from autograder.suites.support.clerk_contract import ClerkContract
-from autograder.suites.support.requests import DEPOSED, describe
-from autograder.suites.support.scripted_store import Fate, ScriptedStore
-from autograder.suites.support.store_models import Command, draw_keys, draw_values
-from autograder.suites.support.walks import Walk, action, run_walks
-from autograder.testing import Cluster, Session
+from autograder.suites.support.clerks.contract import ClerkContract
+from autograder.suites.support.clerks.scripted_store import Fate, ScriptedStore
+from autograder.suites.support.operations.requests import DEPOSED, describe
+from autograder.suites.support.scenarios.walks import Walk, action, run_walks
+from autograder.suites.support.stores.store_models import Command, draw_keys, draw_values
+from autograder.testkit import Cluster, Session
 
 NewWalk = Callable[[ScriptedStore, Sequence[Session], int], Walk]
 

@@ -7,8 +7,8 @@ from collections.abc import Callable
 from typing import Any
 
 from autograder.checkers import Operation
-from autograder.suites.support.requests import OK, describe
-from autograder.testing import Cluster, Message
+from autograder.suites.support.operations.requests import OK, describe
+from autograder.testkit import Cluster, Message
 
 Body = dict[str, Any]
 _MAX_LINES = 5

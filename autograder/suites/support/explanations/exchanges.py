@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from autograder.checkers import Operation
-from autograder.suites.support.pending import operation_name
-from autograder.testing import Cluster, Event, Message
+from autograder.suites.support.operations.pending import operation_name
+from autograder.testkit import Cluster, Event, Message
 from labs.node import KeyDoesNotExist, PreconditionFailed
 
 _STEPPED_DOWN = "following", "resigned"

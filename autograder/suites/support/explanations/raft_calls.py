@@ -6,8 +6,8 @@ import json
 import re
 from typing import Any
 
-from autograder.suites.support.exchanges import Exchange
-from autograder.testing import Cluster
+from autograder.suites.support.explanations.exchanges import Exchange
+from autograder.testkit import Cluster
 
 _MAX_EXCERPT = 110  # characters
 

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from autograder.base.error_codes import error_name
 from autograder.checkers import Operation
 from autograder.cluster.runner.violation import (
     cited_requirement,
@@ -17,8 +18,7 @@ from autograder.cluster.runner.violation import (
     record_of,
     timed_out,
 )
-from autograder.error_codes import error_name
-from autograder.testing import Cluster, Kind, Message, NodeFault, Requirement, Violation
+from autograder.testkit import Cluster, Kind, Message, NodeFault, Requirement, Violation
 from labs.node.messages import DECODE_ERRORS
 
 _PROMPT, _SLOW, _SILENT = 1_000, 10_000, 4_000_000  # microseconds that a server takes to reply

@@ -3,7 +3,7 @@
 The fake log extends the fake Raft, so a test controls it through `fake_raft.Server` too.
 """
 
-from autograder.catalog import SUITES
+from autograder.base.catalog import SUITES
 
 FAKE_LOG = {"$class": f"{SUITES}/support/apps/fake_log.py:Log"}
 ASK = {"$class": f"{SUITES}/support/apps/leader_search.py:Groups"}

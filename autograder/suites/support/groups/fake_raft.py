@@ -13,11 +13,11 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.catalog import SUITES
+from autograder.base.catalog import SUITES
+from autograder.base.error_codes import error_name
 from autograder.checkers.history import short
-from autograder.error_codes import error_name
-from autograder.suites.support.rsm_requirements import APPLY_RETURNS, SNAPSHOT_INDEX
-from autograder.testing import Cluster, Event, Kind, Member, Requirement
+from autograder.suites.support.groups.rsm_requirements import APPLY_RETURNS, SNAPSHOT_INDEX
+from autograder.testkit import Cluster, Event, Kind, Member, Requirement
 from labs.node import RPCError
 from labs.node.disk import DiskOperation
 

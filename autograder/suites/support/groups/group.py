@@ -7,9 +7,9 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any
 
-from autograder.suites.support.fake_raft import Server
-from autograder.suites.support.versioned_clerk import OPERATION_TIMEOUT, Clerk
-from autograder.testing import Cluster, HarnessFault, Session
+from autograder.suites.support.clerks.versioned_clerk import OPERATION_TIMEOUT, Clerk
+from autograder.suites.support.groups.fake_raft import Server
+from autograder.testkit import Cluster, HarnessFault, Session
 
 _REPLY_TYPES = "get_ok", "put_ok"
 # Seconds for an operation on an unreliable network. A correct clerk can take ten seconds to try every

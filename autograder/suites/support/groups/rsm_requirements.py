@@ -1,6 +1,6 @@
 """The requirements of lab `replicated` that also apply when a later lab runs on the student's `Rsm`."""
 
-from autograder.testing import Kind, Requirement, Rule
+from autograder.testkit import Kind, Requirement, Rule
 
 LOG = Rule("replicated", "Every request goes through the log", 1)
 FOLLOWER = Rule("replicated", "A server that is not the leader", 3)

@@ -13,9 +13,14 @@ from contextlib import suppress
 from itertools import count
 from typing import Any
 
-from autograder.suites.support.fake_raft import Entry, Server, Step, start_server
-from autograder.suites.support.requests import REPLY_LIMIT, Outcome, Request, RequestFailed
-from autograder.testing import Cluster, Member
+from autograder.suites.support.groups.fake_raft import Entry, Server, Step, start_server
+from autograder.suites.support.operations.requests import (
+    REPLY_LIMIT,
+    Outcome,
+    Request,
+    RequestFailed,
+)
+from autograder.testkit import Cluster, Member
 
 _APPEND_WAIT = 0.5  # seconds after which a request without an entry counts as queued in the server
 

@@ -11,9 +11,9 @@ from collections.abc import Coroutine, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from autograder.suites.support.fake_raft import Entry, Server, Step, apply_after
-from autograder.suites.support.group import Group
-from autograder.testing import Cluster, SessionLost, within
+from autograder.suites.support.groups.fake_raft import Entry, Server, Step, apply_after
+from autograder.suites.support.groups.group import Group
+from autograder.testkit import Cluster, SessionLost, within
 
 _REPLICATION_DELAY = 0.0005, 0.002  # range of seconds to replicate an entry
 _ELECTION_DELAY = 0.15, 0.3  # range of seconds to elect a new leader

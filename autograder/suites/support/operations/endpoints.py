@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from autograder.cluster.client import Client
-from autograder.testing import Cluster, Message
+from autograder.testkit import Cluster, Message
 
 
 def send_reply(cluster: Cluster, message: Message, body: dict[str, Any], late: float = 0.0) -> None:

@@ -9,8 +9,8 @@ from typing import Any, Unpack
 from autograder.checkers import Operation
 from autograder.checkers.history import format_call
 from autograder.cluster.runner.violation import Facts
-from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.testing import Requirement, Violation
+from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.testkit import Requirement, Violation
 
 
 def operation_name(client: str, name: str, *args: Any) -> str:

@@ -6,7 +6,7 @@ from bisect import bisect_left
 from collections.abc import Iterable
 from itertools import pairwise
 
-from autograder.testing import Cluster
+from autograder.testkit import Cluster
 
 BURST_FACTOR = 1.25  # a single second may exceed a limit on the request rate by this factor
 

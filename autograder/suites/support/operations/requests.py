@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Any, Self
 
-from autograder import error_codes
+from autograder.base import error_codes
+from autograder.base.error_codes import error_name
 from autograder.checkers.history import short
 from autograder.cluster.client import Client
-from autograder.error_codes import error_name
-from autograder.suites.support.exchanges import Route
-from autograder.suites.support.pending import PendingOperation, operation_name, overdue
-from autograder.testing import Cluster, Session, Violation
+from autograder.suites.support.explanations.exchanges import Route
+from autograder.suites.support.operations.pending import PendingOperation, operation_name, overdue
+from autograder.testkit import Cluster, Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
 REPLY_LIMIT = 1.0  # seconds within which a server replies once it has no reason to wait

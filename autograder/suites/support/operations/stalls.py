@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from autograder.testing import Cluster
+from autograder.testkit import Cluster
 
 
 def end_after_stall(cluster: Cluster, end: Callable[[], None], limit: float) -> asyncio.Task[None]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from autograder.testing import Cluster, Event, Message
+from autograder.testkit import Cluster, Event, Message
 
 HOP = 0.001  # seconds in which the recipient of a message reacts, unless it sleeps
 

@@ -11,10 +11,10 @@ from typing import Any, NamedTuple
 
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as raft
-from autograder.suites.raft.invariants import Figure3, Place
-from autograder.suites.support import rsm_requirements as rsm
-from autograder.suites.support.own_layers import BrokenContract
-from autograder.testing import Cluster, Event, Violation
+from autograder.suites.raft.checks.invariants import Figure3, Place
+from autograder.suites.support.groups import rsm_requirements as rsm
+from autograder.suites.support.own_layers.repeats import BrokenContract
+from autograder.testkit import Cluster, Event, Violation
 
 _LATE = 0.2  # seconds; far more than a commit may take without faults
 # The requirements that `own_group.py` cites.

@@ -9,15 +9,18 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from autograder.catalog import SUITES
+from autograder.base.catalog import SUITES
 from autograder.cluster.errors import Unfinished
-from autograder.suites.raft.timing import (
+from autograder.suites.raft.harness.timing import (
     COMMIT_LIMIT,
     ELECTION_LIMIT,
     LOSSY_ELECTION_LIMIT,
     MAX_HEARTBEAT_GAP,
 )
-from autograder.suites.support.contracts import (
+from autograder.suites.support.clerks.versioned_clerk import Clerk
+from autograder.suites.support.groups.fake_raft import Server, start_server
+from autograder.suites.support.groups.group import Group
+from autograder.suites.support.own_layers.monitors import (
     COMMITS,
     ELECTS_LEADER,
     LATENCY,
@@ -26,11 +29,8 @@ from autograder.suites.support.contracts import (
     RaftContract,
     RsmContract,
 )
-from autograder.suites.support.fake_raft import Server, start_server
-from autograder.suites.support.group import Group
-from autograder.suites.support.own_layers import BrokenContract, use_labs
-from autograder.suites.support.versioned_clerk import Clerk
-from autograder.testing import Cluster, Event, Session, SessionLost, Violation, within
+from autograder.suites.support.own_layers.repeats import BrokenContract, use_labs
+from autograder.testkit import Cluster, Event, Session, SessionLost, Violation, within
 
 OWN_LOG = {"$class": f"{SUITES}/support/apps/watched_rsm.py:Log"}
 _WATCHED_RAFT = {"$class": f"{SUITES}/support/apps/watched_raft.py:Raft"}

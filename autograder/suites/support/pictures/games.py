@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from autograder.play.game import Game
 from autograder.play.picture import Actor, Button
-from autograder.testing import Cluster
+from autograder.testkit import Cluster
 
 
 def letter(number: int) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from autograder.testing import Event, Message
+from autograder.testkit import Event, Message
 
 
 @dataclass(eq=False)

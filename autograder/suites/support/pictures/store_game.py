@@ -8,13 +8,13 @@ from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterable
 from typing import ClassVar
 
+from autograder.base.error_codes import error_name
+from autograder.base.wording import format_value
 from autograder.checkers import MAYBE, Operation
-from autograder.checkers.labels import format_value
-from autograder.error_codes import error_name
 from autograder.play.game import Game
 from autograder.play.picture import Actor, Button, Chip, Field, Place
-from autograder.suites.support.games import letter
-from autograder.suites.support.versioned_clerk import Clerk, Result
+from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
+from autograder.suites.support.pictures.games import letter
 
 
 class StoreGame(Game):

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from autograder.checkers.labels import format_value
+from autograder.base.wording import format_value
 from autograder.play.picture import Label
-from autograder.suites.support.wire import Body
+from autograder.suites.support.explanations.wire import Body
 
 _LONGEST_WORD = 6  # characters of a key or value on a traveling message
 

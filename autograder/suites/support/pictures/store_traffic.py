@@ -11,13 +11,13 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from autograder.base.wording import counted, format_value
 from autograder.checkers import MAYBE
-from autograder.checkers.labels import counted, format_value
 from autograder.play.game import Game
 from autograder.play.picture import Chip, Label, Row
-from autograder.suites.support.store_labels import label_of
-from autograder.suites.support.wire import Body, decode_body
-from autograder.testing import Event, Message
+from autograder.suites.support.explanations.wire import Body, decode_body
+from autograder.suites.support.pictures.store_labels import label_of
+from autograder.testkit import Event, Message
 
 _SHOWN_ATTEMPTS = 10  # later ones are routine, as with a timeout that is shorter than a round trip
 _SHOWN_KEYS = 3

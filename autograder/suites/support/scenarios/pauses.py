@@ -18,8 +18,8 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 from autograder.cluster.message_faults import MessagePredicate
-from autograder.suites.support.scripts import log_step, script
-from autograder.testing import Cluster, Message
+from autograder.suites.support.scenarios.scripts import log_step, script
+from autograder.testkit import Cluster, Message
 
 
 class PausePoint:

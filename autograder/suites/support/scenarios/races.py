@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from autograder.testing import Cluster, Member
+from autograder.testkit import Cluster, Member
 
 _DELIVERY_TIME = 0.001  # seconds; longer than any message takes on a healthy link
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from autograder.testing import Cluster
+from autograder.testkit import Cluster
 
 
 @contextmanager

@@ -31,8 +31,8 @@ from random import Random
 from typing import NamedTuple, TypeVar
 
 from autograder.cluster import seeds
-from autograder.suites.support.scripts import log_step, script
-from autograder.testing import Cluster
+from autograder.suites.support.scenarios.scripts import log_step, script
+from autograder.testkit import Cluster
 
 MethodT = TypeVar("MethodT", bound=Callable[..., Awaitable[None]])
 Action = Callable[[Random], Awaitable[None]]

@@ -16,11 +16,11 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers import MAYBE
-from autograder.suites.support.endpoints import error_body, send_reply
-from autograder.suites.support.rates import BURST_FACTOR, longest_gap, peak_per_second
-from autograder.suites.support.requests import MISMATCH, MISSING, OK
-from autograder.suites.support.versioned_clerk import Entry
-from autograder.testing import Cluster, Message
+from autograder.suites.support.clerks.versioned_clerk import Entry
+from autograder.suites.support.operations.endpoints import error_body, send_reply
+from autograder.suites.support.operations.rates import BURST_FACTOR, longest_gap, peak_per_second
+from autograder.suites.support.operations.requests import MISMATCH, MISSING, OK
+from autograder.testkit import Cluster, Message
 from labs.node import MalformedRequest, Unavailable
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 

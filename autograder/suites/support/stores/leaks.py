@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 
-from autograder.suites.support.scripts import script
-from autograder.testing import Cluster, Requirement
+from autograder.suites.support.scenarios.scripts import script
+from autograder.testkit import Cluster, Requirement
 
 # The emoji makes Python use four bytes for each character, so a short message becomes a string that
 # has its own memory mapping. Freeing it returns the memory to the system at once.

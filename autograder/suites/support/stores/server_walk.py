@@ -15,7 +15,7 @@ from random import Random
 from typing import ClassVar, NamedTuple
 
 from autograder.checkers.history import format_call
-from autograder.suites.support.requests import (
+from autograder.suites.support.operations.requests import (
     MISMATCH,
     MISSING,
     Outcome,
@@ -23,15 +23,15 @@ from autograder.suites.support.requests import (
     RequestFailed,
     describe,
 )
-from autograder.suites.support.store_models import (
+from autograder.suites.support.scenarios.walks import Walk, action
+from autograder.suites.support.stores.store_models import (
     Command,
     StoreModel,
     VersionedModel,
     draw_keys,
     draw_values,
 )
-from autograder.suites.support.walks import Walk, action
-from autograder.testing import Cluster
+from autograder.testkit import Cluster
 
 
 class Sent(NamedTuple):

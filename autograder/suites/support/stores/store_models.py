@@ -6,7 +6,7 @@ from abc import ABC, abstractmethod
 from random import Random
 from typing import Any, ClassVar
 
-from autograder.suites.support.requests import MISMATCH, MISSING, OK, Outcome
+from autograder.suites.support.operations.requests import MISMATCH, MISSING, OK, Outcome
 
 Command = tuple[Any, ...]  # an operation's name, its key and its other arguments
 

@@ -11,7 +11,7 @@ import enum
 from collections.abc import Iterable
 
 from autograder.checkers import Operation
-from autograder.testing import Violation
+from autograder.testkit import Violation
 
 
 class Symptom(enum.Enum):

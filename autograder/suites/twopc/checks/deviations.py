@@ -19,13 +19,13 @@ from autograder.cluster.client import Client
 from autograder.cluster.runner.audits import audit
 from autograder.cluster.runner.final_checks import heal
 from autograder.cluster.runner.violation import record_of
-from autograder.suites.support.endpoints import attach_client
-from autograder.suites.twopc.group import SteeredGroup
-from autograder.suites.twopc.harness import lose
-from autograder.suites.twopc.ledger import DECISIONS, Body, Transaction
-from autograder.suites.twopc.monitor import RELEASE_LIMIT, Monitor
-from autograder.suites.twopc.scripted_coordinator import request
-from autograder.testing import Cluster
+from autograder.suites.support.operations.endpoints import attach_client
+from autograder.suites.twopc.checks.ledger import DECISIONS, Body, Transaction
+from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT, Monitor
+from autograder.suites.twopc.harness.group import SteeredGroup
+from autograder.suites.twopc.harness.nodes import lose
+from autograder.suites.twopc.harness.scripted_coordinator import request
+from autograder.testkit import Cluster
 
 _SHAPES = ("ab", "ab"), ("a", "b"), ("ab", ""), ("", "b")  # the first letters of checks and writes
 

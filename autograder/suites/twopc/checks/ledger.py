@@ -9,7 +9,7 @@ from typing import NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.testing import Event, Message
+from autograder.testkit import Event, Message
 from labs.node.messages import DECODE_ERRORS
 
 _UNSENT = "a new transaction"  # the name of a transaction that the test has yet to send

@@ -12,9 +12,7 @@ from typing import NamedTuple
 
 from autograder.checkers.history import short
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.exchanges import at_coordinator
-from autograder.suites.twopc.harness import suspect
-from autograder.suites.twopc.ledger import (
+from autograder.suites.twopc.checks.ledger import (
     COORDINATOR,
     DECISIONS,
     Body,
@@ -27,7 +25,9 @@ from autograder.suites.twopc.ledger import (
     list_accesses,
     list_keys,
 )
-from autograder.testing import Cluster, Event, Message, Requirement, Violation
+from autograder.suites.twopc.explanations.exchanges import at_coordinator
+from autograder.suites.twopc.harness.nodes import suspect
+from autograder.testkit import Cluster, Event, Message, Requirement, Violation
 
 RELEASE_LIMIT = 5.0  # seconds within which a group must receive the decision (rule 8)
 SLACK = 0.3  # seconds added to each limit, for the network and the log

@@ -9,12 +9,10 @@ from typing import NamedTuple
 
 from autograder.checkers.history import short
 from autograder.report.diagram_input import decode_body
-from autograder.suites.support.group import Group
-from autograder.suites.support.simulated_group import SimulatedGroup
+from autograder.suites.support.groups.group import Group
+from autograder.suites.support.groups.simulated_group import SimulatedGroup
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.exchanges import at_participant
-from autograder.suites.twopc.harness import suspect
-from autograder.suites.twopc.ledger import (
+from autograder.suites.twopc.checks.ledger import (
     DECISIONS,
     Body,
     Ledger,
@@ -23,7 +21,9 @@ from autograder.suites.twopc.ledger import (
     focus,
     list_accesses,
 )
-from autograder.testing import Cluster, Event, Message, Requirement, Violation
+from autograder.suites.twopc.explanations.exchanges import at_participant
+from autograder.suites.twopc.harness.nodes import suspect
+from autograder.testkit import Cluster, Event, Message, Requirement, Violation
 from labs.node import TransactionConflict
 
 _REQUESTS = "get", "prepare", *DECISIONS

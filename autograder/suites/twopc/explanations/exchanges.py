@@ -6,10 +6,10 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
 from itertools import groupby
 
-from autograder.checkers.labels import counted
-from autograder.error_codes import error_name
+from autograder.base.error_codes import error_name
+from autograder.base.wording import counted
 from autograder.report.diagram_input import decode_body
-from autograder.suites.twopc.ledger import (
+from autograder.suites.twopc.checks.ledger import (
     COORDINATOR,
     Ledger,
     Transaction,
@@ -17,7 +17,7 @@ from autograder.suites.twopc.ledger import (
     group_of_server,
     list_keys,
 )
-from autograder.testing import Event, Message
+from autograder.testkit import Event, Message
 
 _MAX_REQUESTS, _MAX_STEPS = 7, 11  # to fit on a report's first screen
 _REPORTS = {"installed": "restored a snapshot", "leading": "became leader"}

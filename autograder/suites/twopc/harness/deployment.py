@@ -8,20 +8,20 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
+from autograder.base.error_codes import error_name
 from autograder.checkers import judge_transactions
-from autograder.error_codes import error_name
-from autograder.suites.support.group import Group
-from autograder.suites.support.own_group import OwnGroup
-from autograder.suites.support.own_layers import uses_own_layers
-from autograder.suites.twopc import harness
+from autograder.suites.support.groups.group import Group
+from autograder.suites.support.own_layers.own_group import OwnGroup
+from autograder.suites.support.own_layers.repeats import uses_own_layers
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.causes import find_cause, find_exit
-from autograder.suites.twopc.deviations import Deviations
-from autograder.suites.twopc.group import SteeredGroup
-from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, list_keys
-from autograder.suites.twopc.monitor import Monitor
-from autograder.suites.twopc.participant_monitor import ParticipantMonitor
-from autograder.testing import Cluster, Session, Verdict, within
+from autograder.suites.twopc.checks.deviations import Deviations
+from autograder.suites.twopc.checks.ledger import COORDINATOR, GROUPS, list_keys
+from autograder.suites.twopc.checks.monitor import Monitor
+from autograder.suites.twopc.checks.participant_monitor import ParticipantMonitor
+from autograder.suites.twopc.explanations.causes import find_cause, find_exit
+from autograder.suites.twopc.harness import nodes
+from autograder.suites.twopc.harness.group import SteeredGroup
+from autograder.testkit import Cluster, Session, Verdict, within
 from labs.node import RPCError, TransactionConflict
 
 KEYS = "alice", "amy", "bob", "carol", "zoe"
@@ -201,16 +201,16 @@ async def deploy(
         lenient: Whether to accept a transaction number below 1, and a coordinator that routinely
             sends a group needless writes or decisions.
     """
-    sessions = await harness.start_clerks(
+    sessions = await nodes.start_clerks(
         cluster, clients, coordinators, replicas, own_raft or uses_own_layers(cluster)
     )
 
     async def start(name: str) -> Group:
         if uses_own_layers(cluster) or (own_raft and name == COORDINATOR):
-            return await harness.start_own(cluster, name, coordinators, replicas)
+            return await nodes.start_own(cluster, name, coordinators, replicas)
         if name != COORDINATOR:
-            return await harness.start_participant(cluster, name, replicas)
-        servers = await harness.start_coordinator_servers(cluster, coordinators, replicas)
+            return await nodes.start_participant(cluster, name, replicas)
+        servers = await nodes.start_coordinator_servers(cluster, coordinators, replicas)
         return SteeredGroup(cluster, servers)
 
     coordinator = await start(COORDINATOR)

@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import Sequence
 from contextlib import ExitStack
 
-from autograder.suites.support.fake_raft import Server
-from autograder.suites.support.simulated_group import SimulatedGroup
-from autograder.testing import Cluster
+from autograder.suites.support.groups.fake_raft import Server
+from autograder.suites.support.groups.simulated_group import SimulatedGroup
+from autograder.testkit import Cluster
 
 CATCH_UP = 0.2  # seconds in which a follower receives the committed entries or a snapshot
 

@@ -9,17 +9,17 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from autograder.catalog import SUITES
+from autograder.base.catalog import SUITES
 from autograder.checkers.history import short
-from autograder.suites.support.fake_log import ASK, FAKE_LOG, PATIENT_ASK
-from autograder.suites.support.fake_raft import Server, start_server
-from autograder.suites.support.own_group import OWN_LOG, OwnGroup, start_own_group
-from autograder.suites.support.own_layers import Attribution
-from autograder.suites.support.requests import DEPOSED
+from autograder.suites.support.groups.fake_log import ASK, FAKE_LOG, PATIENT_ASK
+from autograder.suites.support.groups.fake_raft import Server, start_server
+from autograder.suites.support.operations.requests import DEPOSED
+from autograder.suites.support.own_layers.own_group import OWN_LOG, OwnGroup, start_own_group
+from autograder.suites.support.own_layers.repeats import Attribution
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.group import SteeredGroup
-from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, group_of_server
-from autograder.testing import Cluster, InstalledRule, Member, Session, rules
+from autograder.suites.twopc.checks.ledger import COORDINATOR, GROUPS, group_of_server
+from autograder.suites.twopc.harness.group import SteeredGroup
+from autograder.testkit import Cluster, InstalledRule, Member, Session, rules
 from labs.node import CallTimeout, Unavailable
 
 _CLIENT = f"{SUITES}/twopc/apps/users.py:Client"

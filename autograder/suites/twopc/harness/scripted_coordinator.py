@@ -8,16 +8,16 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import Any, NamedTuple
 
+from autograder.base.error_codes import error_name
 from autograder.checkers.history import short
-from autograder.error_codes import error_name
-from autograder.suites.support.endpoints import attach_client
-from autograder.suites.twopc import harness
+from autograder.suites.support.operations.endpoints import attach_client
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.group import SteeredGroup
-from autograder.suites.twopc.ledger import Body, Ledger, Transaction, list_accesses
-from autograder.suites.twopc.monitor import SLACK
-from autograder.suites.twopc.participant_monitor import ParticipantMonitor
-from autograder.testing import Cluster, Event
+from autograder.suites.twopc.checks.ledger import Body, Ledger, Transaction, list_accesses
+from autograder.suites.twopc.checks.monitor import SLACK
+from autograder.suites.twopc.checks.participant_monitor import ParticipantMonitor
+from autograder.suites.twopc.harness import nodes
+from autograder.suites.twopc.harness.group import SteeredGroup
+from autograder.testkit import Cluster, Event
 from labs.node import CallTimeout, RPCError, TransactionConflict
 
 _REPLY_LIMIT = 0.1  # seconds (rule 1); well within the time that `Ask` waits for a reply
@@ -34,7 +34,7 @@ class Fault(NamedTuple):
 
 
 async def _wait(group: SteeredGroup) -> None:
-    await harness.wait_an_hour(group.cluster, group.servers[0].member)
+    await nodes.wait_an_hour(group.cluster, group.servers[0].member)
 
 
 async def _change_leaders(group: SteeredGroup) -> None:
@@ -113,7 +113,7 @@ class ScriptedCoordinator:
     async def prepare(self, transaction: Transaction) -> bool:
         """Send `Prepare`, and return the vote."""
         reply = await self._ask("prepare", transaction)
-        return harness.field_of(reply, "yes", bool)
+        return nodes.field_of(reply, "yes", bool)
 
     async def commit(self, transaction: Transaction) -> None:
         """Send `Commit`, which must be acknowledged."""
@@ -133,7 +133,7 @@ class ScriptedCoordinator:
             reply = await self._call({"type": "get", "key": key}, short(key))
         except TransactionConflict:
             return None
-        return harness.field_of(reply, "value", str), harness.field_of(reply, "version", int)
+        return nodes.field_of(reply, "value", str), nodes.field_of(reply, "version", int)
 
     async def _ask(self, type: str, transaction: Transaction) -> dict[str, Any]:
         return await self._call(request(type, transaction), transaction)
@@ -247,7 +247,7 @@ async def start(
 ) -> ScriptedCoordinator:
     """Start the student's group A, and return its scripted coordinator."""
     fault = fault or Fault()
-    group = await harness.start_participant(cluster, "A", max(fault.servers, servers))
+    group = await nodes.start_participant(cluster, "A", max(fault.servers, servers))
     tc = ScriptedCoordinator(cluster, group, fault)
     await group.wait_until_led()
     if fault.has_absent_server:

@@ -9,18 +9,18 @@ from functools import partial
 from random import Random
 from typing import Any, NamedTuple
 
+from autograder.base.error_codes import error_name
 from autograder.checkers.history import short
-from autograder.error_codes import error_name
-from autograder.suites.support.endpoints import attach_client, error_body, send_reply
-from autograder.suites.twopc import harness
+from autograder.suites.support.operations.endpoints import attach_client, error_body, send_reply
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.causes import find_exit
-from autograder.suites.twopc.deviations import Deviations
-from autograder.suites.twopc.group import SteeredGroup
-from autograder.suites.twopc.ledger import DECISIONS, GROUPS, Body, Transaction, focus
-from autograder.suites.twopc.monitor import SLACK, Monitor
-from autograder.suites.twopc.scripted_coordinator import request
-from autograder.testing import Cluster, Hold, InstalledRule, Message, rules, within
+from autograder.suites.twopc.checks.deviations import Deviations
+from autograder.suites.twopc.checks.ledger import DECISIONS, GROUPS, Body, Transaction, focus
+from autograder.suites.twopc.checks.monitor import SLACK, Monitor
+from autograder.suites.twopc.explanations.causes import find_exit
+from autograder.suites.twopc.harness import nodes
+from autograder.suites.twopc.harness.group import SteeredGroup
+from autograder.suites.twopc.harness.scripted_coordinator import request
+from autograder.testkit import Cluster, Hold, InstalledRule, Message, rules, within
 from labs.node import RPCError, Unavailable
 
 PROMPT = 1.0  # seconds from the last vote to the decision and the reply (rule 8)
@@ -70,7 +70,7 @@ class ScriptedPeers:
         self._votes: dict[tuple[Transaction, str], bool] = {}
         self._answered: set[Transaction] = set()
         for group in GROUPS:
-            for server in harness.server_names(group, replicas):
+            for server in nodes.server_names(group, replicas):
                 cluster.attach(server, self._on_request)
                 cluster.trace.names[server] = "scripted participant"
 
@@ -211,7 +211,7 @@ class ScriptedPeers:
                 other.client == transaction.client and other.number > transaction.number
                 for other in self.monitor.ledger.transactions.values()
             )
-            if error.code not in harness.NOT_LEADER and not is_stale:
+            if error.code not in nodes.NOT_LEADER and not is_stale:
                 raise req.DECIDES.broken(
                     f"{server} replied to the Transact for {transaction} with {error_name(error.code)} "
                     f"({error.text:.200}); expected TransactOk{self.monitor.steps(transaction)}",
@@ -219,7 +219,7 @@ class ScriptedPeers:
                     details=focus(transaction),
                 ) from None
             return None
-        return harness.field_of(reply, "committed", bool)
+        return nodes.field_of(reply, "committed", bool)
 
     # ---- as the participants ---------------------------------------------------------------------
 
@@ -250,7 +250,7 @@ class ScriptedPeers:
 
 async def start(cluster: Cluster, servers: int = 1, replicas: int = 1) -> ScriptedPeers:
     """Start the student's coordinator, for groups of `replicas` servers, and wait for its leader."""
-    started = await harness.start_coordinator_servers(cluster, servers, replicas)
+    started = await nodes.start_coordinator_servers(cluster, servers, replicas)
     peers = ScriptedPeers(cluster, SteeredGroup(cluster, started), replicas)
     await peers.coordinator.wait_until_led()
     return peers

@@ -6,13 +6,13 @@ from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import dropwhile
 
+from autograder.base.sanitize import line
 from autograder.report.diagram_input import Scene
 from autograder.report.events.causes import direct_causes
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
 from autograder.report.events.spans import Span, find_spans
 from autograder.report.events.timeline import LaneIndexes, Timeline
-from autograder.sanitize import line
-from autograder.suites.twopc.ledger import (
+from autograder.suites.twopc.checks.ledger import (
     COORDINATOR,
     FOCUS,
     REQUESTS,
@@ -23,7 +23,7 @@ from autograder.suites.twopc.ledger import (
     body_of,
     group_of_server,
 )
-from autograder.testing import Message
+from autograder.testkit import Message
 
 _MAX_OPEN = 16  # rows; one transaction at two groups already takes ten messages
 _MAX_FOCUS = 3  # transactions

@@ -7,12 +7,11 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, ExitStack, asynccontextmanager
 from enum import Enum
 
-from autograder.suites.twopc.crash_points import strand_by_reelection
-from autograder.suites.twopc.group import CATCH_UP
-from autograder.suites.twopc.harness import HOUR, lose
-from autograder.suites.twopc.ledger import DECISIONS, GROUPS, Transaction
-from autograder.suites.twopc.monitor import RELEASE_LIMIT
-from autograder.suites.twopc.scripted_peers import (
+from autograder.suites.twopc.checks.ledger import DECISIONS, GROUPS, Transaction
+from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT
+from autograder.suites.twopc.harness.group import CATCH_UP
+from autograder.suites.twopc.harness.nodes import HOUR, lose
+from autograder.suites.twopc.harness.scripted_peers import (
     OUTCOMES,
     PROMPT,
     REPLY_LIMIT,
@@ -21,7 +20,8 @@ from autograder.suites.twopc.scripted_peers import (
     ScriptedPeers,
     Shape,
 )
-from autograder.testing import InstalledRule, cases, pairwise
+from autograder.suites.twopc.scenarios.crash_points import strand_by_reelection
+from autograder.testkit import InstalledRule, cases, pairwise
 
 # A context manager at the end of whose block another process or server takes over.
 Takeover = Callable[[ScriptedPeers], AbstractAsyncContextManager[None]]

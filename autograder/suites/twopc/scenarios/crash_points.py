@@ -8,19 +8,19 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from typing import NamedTuple
 
 from autograder.cluster.runner.deadlines import wait_at_most
-from autograder.suites.support.fake_raft import Server
+from autograder.suites.support.groups.fake_raft import Server
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.harness import lose
-from autograder.suites.twopc.ledger import DECISIONS, Transaction
-from autograder.suites.twopc.monitor import RELEASE_LIMIT
-from autograder.suites.twopc.scripted_peers import (
+from autograder.suites.twopc.checks.ledger import DECISIONS, Transaction
+from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT
+from autograder.suites.twopc.harness.nodes import lose
+from autograder.suites.twopc.harness.scripted_peers import (
     OUTCOMES,
     REPLY_LIMIT,
     SHAPES,
     ScriptedPeers,
     Shape,
 )
-from autograder.testing import Event, Message, cases, pairwise
+from autograder.testkit import Event, Message, cases, pairwise
 
 _REPLICATION = 0.003  # seconds in which the fake log commits an entry
 _OLDER = 10  # transactions that a sweep handles first; a commit can finish in that time

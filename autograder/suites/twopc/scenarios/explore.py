@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Mapping
 
-from autograder.suites.twopc.deployment import END_LIMIT, Deployment, deploy, read
-from autograder.testing import Cluster, First, Session, no_faults, scenario
+from autograder.suites.twopc.harness.deployment import END_LIMIT, Deployment, deploy, read
+from autograder.testkit import Cluster, First, Session, no_faults, scenario
 
 
 @scenario("drop", "delay", "duplicate", "crash", faults=1)

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from random import Random
 
 from autograder.checkers.history import short
-from autograder.suites.twopc.ledger import Transaction
-from autograder.suites.twopc.participant_monitor import find_conflict
-from autograder.suites.twopc.scripted_coordinator import NEVER_WRITTEN, ScriptedCoordinator
+from autograder.suites.twopc.checks.ledger import Transaction
+from autograder.suites.twopc.checks.participant_monitor import find_conflict
+from autograder.suites.twopc.harness.scripted_coordinator import NEVER_WRITTEN, ScriptedCoordinator
 
 # Keys that are falsy, begin with each other or differ only in case, and values that repeat.
 _KEYS = "", "1", "10", "a", "A"

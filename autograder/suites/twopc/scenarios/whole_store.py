@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.support.fake_raft import Server
+from autograder.suites.support.groups.fake_raft import Server
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.deployment import Deployment, read
-from autograder.suites.twopc.group import SteeredGroup
-from autograder.suites.twopc.monitor import RELEASE_LIMIT
-from autograder.testing import Event
+from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT
+from autograder.suites.twopc.harness.deployment import Deployment, read
+from autograder.suites.twopc.harness.group import SteeredGroup
+from autograder.testkit import Event
 
 # seconds for the release, the clerk's next attempt and an election
 READ_LIMIT = RELEASE_LIMIT + 4.0

@@ -9,6 +9,6 @@ files.py     the shared directory, which decides whether a task is done
 labels.py    the labels of the messages, and the rule for which of them are polls
 """
 
-from autograder.suites.mapreduce.play.game import Game
+from autograder.suites.mapreduce.pictures.play.game import Game
 
 __all__ = ["Game"]

@@ -10,11 +10,11 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from autograder.suites.mapreduce.call_log import Line, parse_notes
-from autograder.suites.mapreduce.diagnosis.protocol import Task
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.play.files import Files
-from autograder.testing import Member
+from autograder.suites.mapreduce.explanations.protocol import Task
+from autograder.suites.mapreduce.harness.call_log import Line, parse_notes
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.pictures.play.files import Files
+from autograder.testkit import Member
 
 
 @dataclass(eq=False)

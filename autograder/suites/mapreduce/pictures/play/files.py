@@ -7,10 +7,10 @@ import re
 from contextlib import suppress
 from pathlib import PurePath
 
-from autograder.suites.mapreduce.diagnosis.protocol import Task
-from autograder.suites.mapreduce.faults import WRITING
-from autograder.suites.mapreduce.job import Job
-from autograder.testing import Event
+from autograder.suites.mapreduce.explanations.protocol import Task
+from autograder.suites.mapreduce.harness.faults import WRITING
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.testkit import Event
 
 _LAG = 2_000  # microseconds by which a file operation may follow its event
 

@@ -5,20 +5,20 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 
-from autograder.checkers.labels import join_names
+from autograder.base.sanitize import line
+from autograder.base.wording import join_names
 from autograder.play import game
 from autograder.play.goals import Goal
 from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color, latest
 from autograder.play.recording import Pace
-from autograder.sanitize import line
-from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, Task
-from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.output import read_output
-from autograder.suites.mapreduce.play.attempts import Attempt, Attempts
-from autograder.suites.mapreduce.play.files import Files
-from autograder.suites.mapreduce.play.labels import labels_of, name_of, task_in
-from autograder.suites.mapreduce.workers import REASSIGN_LIMIT, TASK_TIMEOUT
-from autograder.testing import Event, Member, Message
+from autograder.suites.mapreduce.checks.output import read_output
+from autograder.suites.mapreduce.explanations.protocol import ASSIGNMENTS, Task
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.workers import REASSIGN_LIMIT, TASK_TIMEOUT
+from autograder.suites.mapreduce.pictures.play.attempts import Attempt, Attempts
+from autograder.suites.mapreduce.pictures.play.files import Files
+from autograder.suites.mapreduce.pictures.play.labels import labels_of, name_of, task_in
+from autograder.testkit import Event, Member, Message
 
 _FILES = {"a.txt": "red fox red hen", "b.txt": "old fox old owl", "c.txt": "red owl big fox"}
 _REDUCES = 2

@@ -15,16 +15,16 @@ from msgspec.structs import replace
 
 from autograder.play.game import LATENCY
 from autograder.play.picture import Label
-from autograder.suites.mapreduce.call_log import Line
-from autograder.suites.mapreduce.diagnosis.protocol import (
+from autograder.suites.mapreduce.explanations.protocol import (
     ASSIGNMENTS,
     REPORTS,
     Task,
     describe,
     fields_of,
 )
-from autograder.suites.mapreduce.job import Job
-from autograder.testing import Message
+from autograder.suites.mapreduce.harness.call_log import Line
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.testkit import Message
 
 _LONGEST_WORD = 8  # characters; a longer string is probably a worker's random name
 _REACTION = 2 * LATENCY  # seconds from a message's sending until its recipient has acted on it

@@ -17,9 +17,9 @@ from autograder.checkers.history import short
 from autograder.report.diagram_input import Scene
 from autograder.report.events.causes import earlier_cases, is_undelivered, trigger_of
 from autograder.report.events.model import DiagramEvent
-from autograder.suites.raft.diagram.history import GroupHistory, LogEntry
-from autograder.suites.raft.wire import has_old_term
-from autograder.testing import Failure, Kind, Message
+from autograder.suites.raft.harness.wire import has_old_term
+from autograder.suites.raft.pictures.diagram.history import GroupHistory, LogEntry
+from autograder.testkit import Failure, Kind, Message
 
 _TERM = re.compile(r"\bterm (\d{1,9})\b")
 _LOCAL_EVENTS = {"disk", "question", "command", ""}  # invisible to peers; "" is the failure

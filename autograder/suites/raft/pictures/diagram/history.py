@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from autograder.suites.raft import wire
-from autograder.suites.raft.wire import Entry
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.wire import Entry
 
 MAX_INDEX = 10**9  # messages with a larger index or term are not drawn as Raft messages
 UNKNOWN = "?"  # placeholder for a command that has not appeared in any message

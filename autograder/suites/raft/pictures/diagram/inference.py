@@ -11,8 +11,17 @@ from collections.abc import Sequence
 from typing import Any
 
 from autograder.checkers.history import short
-from autograder.suites.raft import wire
-from autograder.suites.raft.diagram.history import (
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.wire import (
+    Appended,
+    AppendEntries,
+    Entry,
+    Installed,
+    InstallSnapshot,
+    RequestVote,
+    Vote,
+)
+from autograder.suites.raft.pictures.diagram.history import (
     MAX_INDEX,
     UNKNOWN,
     Body,
@@ -22,16 +31,7 @@ from autograder.suites.raft.diagram.history import (
     TermPeriod,
     _is_same_entry,
 )
-from autograder.suites.raft.wire import (
-    Appended,
-    AppendEntries,
-    Entry,
-    Installed,
-    InstallSnapshot,
-    RequestVote,
-    Vote,
-)
-from autograder.testing import Event, Message, NodeFault
+from autograder.testkit import Event, Message, NodeFault
 
 
 class LogTracker:

@@ -7,14 +7,13 @@ from dataclasses import dataclass
 from itertools import groupby
 from typing import Any, NamedTuple
 
+from autograder.base.sanitize import line
 from autograder.checkers import labels
 from autograder.checkers.history import short
 from autograder.cluster.trace import MethodCall
 from autograder.report.events.lanes import natural_key
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
-from autograder.sanitize import line
-from autograder.suites.raft.diagram.history import UNKNOWN, Body, GroupHistory, LostEntry
-from autograder.suites.raft.wire import (
+from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
     Entry,
@@ -24,7 +23,8 @@ from autograder.suites.raft.wire import (
     Vote,
     has_old_term,
 )
-from autograder.testing import Event, Message
+from autograder.suites.raft.pictures.diagram.history import UNKNOWN, Body, GroupHistory, LostEntry
+from autograder.testkit import Event, Message
 
 _MAX_NAME = 24  # characters in a server's name
 _QUOTES = "'\""

@@ -10,13 +10,13 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 
+from autograder.base.sanitize import line
 from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board, Cell, View
-from autograder.sanitize import line
-from autograder.suites.raft.diagram.focus import Focus, named_entries
-from autograder.suites.raft.diagram.history import GroupHistory, LogEntry
-from autograder.suites.raft.diagram.labels import format_command
+from autograder.suites.raft.pictures.diagram.focus import Focus, named_entries
+from autograder.suites.raft.pictures.diagram.history import GroupHistory, LogEntry
+from autograder.suites.raft.pictures.diagram.labels import format_command
 
 _COLOR_COUNT = 6  # consecutive terms get different colors
 _MAX_LINES = 5  # log indexes that are visible at once

@@ -12,13 +12,17 @@ from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board
 from autograder.report.events.timeline import LaneIndexes, Timeline
-from autograder.suites.raft.diagram.focus import find_causes, find_focus, highlight_evidence
-from autograder.suites.raft.diagram.history import GroupHistory
-from autograder.suites.raft.diagram.inference import infer_history
-from autograder.suites.raft.diagram.labels import relabel_events
-from autograder.suites.raft.diagram.relevance import Selector
-from autograder.suites.raft.diagram.terms_and_logs import log_board, term_spans
-from autograder.testing import Failure
+from autograder.suites.raft.pictures.diagram.focus import (
+    find_causes,
+    find_focus,
+    highlight_evidence,
+)
+from autograder.suites.raft.pictures.diagram.history import GroupHistory
+from autograder.suites.raft.pictures.diagram.inference import infer_history
+from autograder.suites.raft.pictures.diagram.labels import relabel_events
+from autograder.suites.raft.pictures.diagram.relevance import Selector
+from autograder.suites.raft.pictures.diagram.terms_and_logs import log_board, term_spans
+from autograder.testkit import Failure
 
 
 def raft_timeline(scene: Scene) -> Timeline | None:

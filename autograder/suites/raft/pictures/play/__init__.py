@@ -14,6 +14,6 @@ challenges.py   the goals' texts, and the scripts behind Show me
 labels.py       the names of commands, entries and messages
 """
 
-from autograder.suites.raft.play.game import Game
+from autograder.suites.raft.pictures.play.game import Game
 
 __all__ = ["Game"]

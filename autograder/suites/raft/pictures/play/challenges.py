@@ -11,11 +11,11 @@ from typing import Protocol
 
 from autograder.play.goals import CannotShow, Director, Goal
 from autograder.play.in_flight import InFlight
-from autograder.suites.raft.play.logs import Place
-from autograder.suites.raft.play.observer import Observer
-from autograder.suites.raft.timing import APPLY_LIMIT, ELECTION_LIMIT, MAX_HEARTBEAT_GAP
-from autograder.suites.raft.wire import AppendEntries, Vote
-from autograder.testing import Cluster, Message
+from autograder.suites.raft.harness.timing import APPLY_LIMIT, ELECTION_LIMIT, MAX_HEARTBEAT_GAP
+from autograder.suites.raft.harness.wire import AppendEntries, Vote
+from autograder.suites.raft.pictures.play.logs import Place
+from autograder.suites.raft.pictures.play.observer import Observer
+from autograder.testkit import Cluster, Message
 
 SNAPSHOT_EVERY = 3  # commands
 _SETTLING = 0.06  # seconds for a new leader's first exchange

@@ -5,24 +5,24 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, suppress
-from pathlib import Path
 
+from autograder.base.catalog import SUITES
 from autograder.play.picture import Actor, Button, Field, Label, Row, ring
 from autograder.play.recording import Option, Pace
-from autograder.suites.raft.group import RAFT, Group
-from autograder.suites.raft.play.challenges import GOALS, SNAPSHOT_EVERY
-from autograder.suites.raft.play.labels import chips_of, label_of
-from autograder.suites.raft.play.logs import LogEntry
-from autograder.suites.raft.play.narrator import Narrator
-from autograder.suites.raft.play.observer import Observer, Status
-from autograder.suites.raft.play.referee import Referee
-from autograder.suites.raft.play.safety import AppliedCommands
-from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT, MAX_HEARTBEAT_GAP
-from autograder.suites.raft.wire import RequestVote
-from autograder.suites.support.games import GroupGame, letter
-from autograder.testing import Member, Message, SessionLost
+from autograder.suites.raft.harness.group import RAFT, Group
+from autograder.suites.raft.harness.timing import MAX_ELECTION_TIMEOUT, MAX_HEARTBEAT_GAP
+from autograder.suites.raft.harness.wire import RequestVote
+from autograder.suites.raft.pictures.play.challenges import GOALS, SNAPSHOT_EVERY
+from autograder.suites.raft.pictures.play.labels import chips_of, label_of
+from autograder.suites.raft.pictures.play.logs import LogEntry
+from autograder.suites.raft.pictures.play.narrator import Narrator
+from autograder.suites.raft.pictures.play.observer import Observer, Status
+from autograder.suites.raft.pictures.play.referee import Referee
+from autograder.suites.raft.pictures.play.safety import AppliedCommands
+from autograder.suites.support.pictures.games import GroupGame, letter
+from autograder.testkit import Member, Message, SessionLost
 
-_SERVER = f"{Path(__file__).parents[1]}/apps/game_member.py:Server"
+_SERVER = f"{SUITES}/raft/apps/game_member.py:Server"
 _SHORTEST_SKIP = 20_000  # microseconds; a ticker may poll its deadline much more often
 _TIME_OUT_GAP = 0.02  # seconds between a server's time-outs, or they would look like a livelock
 _STEP = 0.0001  # seconds for a server to handle a timer

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from autograder.base.sanitize import line
 from autograder.play.picture import Chip, Label, color
-from autograder.sanitize import line
-from autograder.suites.raft.diagram.history import Body
-from autograder.suites.raft.diagram.labels import describe_rpc
-from autograder.suites.raft.play.logs import UNSEEN, Copy, Log
-from autograder.suites.raft.wire import AppendEntries, InstallSnapshot, RequestVote, Vote
+from autograder.suites.raft.harness.wire import AppendEntries, InstallSnapshot, RequestVote, Vote
+from autograder.suites.raft.pictures.diagram.history import Body
+from autograder.suites.raft.pictures.diagram.labels import describe_rpc
+from autograder.suites.raft.pictures.play.logs import UNSEEN, Copy, Log
 
 _MAX_COMMAND = 10  # characters
 _MAX_ENTRIES_LABEL = 14  # characters; a longer list of commands is only counted

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from autograder.suites.raft.wire import AppendEntries, InstallSnapshot
+from autograder.suites.raft.harness.wire import AppendEntries, InstallSnapshot
 
 Place = tuple[int, int]  # an index and a term
 UNSEEN = object()  # the command of an entry that no message has carried yet

@@ -7,12 +7,25 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
-from autograder.suites.raft import wire
-from autograder.suites.raft.diagram.history import Body
-from autograder.suites.raft.play import facts
-from autograder.suites.raft.play.logs import Copy, KnownEntries, Log, LogEntry, Place, entries_of
-from autograder.suites.raft.wire import Appended, AppendEntries, InstallSnapshot, RequestVote, Vote
-from autograder.testing import Event, Message, NodeFault
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.wire import (
+    Appended,
+    AppendEntries,
+    InstallSnapshot,
+    RequestVote,
+    Vote,
+)
+from autograder.suites.raft.pictures.diagram.history import Body
+from autograder.suites.raft.pictures.play import facts
+from autograder.suites.raft.pictures.play.logs import (
+    Copy,
+    KnownEntries,
+    Log,
+    LogEntry,
+    Place,
+    entries_of,
+)
+from autograder.testkit import Event, Message, NodeFault
 
 
 class Status(NamedTuple):

@@ -14,10 +14,10 @@ from typing import NamedTuple
 
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft import wire
-from autograder.suites.raft.play import facts
-from autograder.suites.raft.play.logs import LogEntry, Place
-from autograder.suites.raft.play.observer import Observer
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.pictures.play import facts
+from autograder.suites.raft.pictures.play.logs import LogEntry, Place
+from autograder.suites.raft.pictures.play.observer import Observer
 
 
 class _Commit(NamedTuple):

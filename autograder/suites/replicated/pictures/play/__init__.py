@@ -5,6 +5,6 @@ commands.py   the client's request behind each log entry, whatever the format of
 replicas.py   each server's log and values, and the narration of their changes
 """
 
-from autograder.suites.replicated.play.game import Game
+from autograder.suites.replicated.pictures.play.game import Game
 
 __all__ = ["Game"]

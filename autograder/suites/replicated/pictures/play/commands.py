@@ -18,10 +18,10 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import Any, NamedTuple
 
-from autograder.checkers.labels import format_value
-from autograder.suites.support.fake_raft import Entry
-from autograder.suites.support.open_requests import Received
-from autograder.suites.support.store_labels import pair
+from autograder.base.wording import format_value
+from autograder.suites.support.groups.fake_raft import Entry
+from autograder.suites.support.pictures.open_requests import Received
+from autograder.suites.support.pictures.store_labels import pair
 
 
 class Command(NamedTuple):

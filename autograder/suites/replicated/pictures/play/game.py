@@ -10,14 +10,14 @@ from autograder.play.goals import Goal
 from autograder.play.picture import Actor, Label, Place, Row
 from autograder.play.recording import Pace
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.group import CLERK, start_group
-from autograder.suites.replicated.play.replicas import Replicas
-from autograder.suites.support.games import GroupGame
-from autograder.suites.support.simulated_group import SimulatedGroup
-from autograder.suites.support.store_game import StoreGame
-from autograder.suites.support.store_labels import label_of
-from autograder.suites.support.wire import decode_body
-from autograder.testing import Message, assert_linearizable
+from autograder.suites.replicated.harness.group import CLERK, start_group
+from autograder.suites.replicated.pictures.play.replicas import Replicas
+from autograder.suites.support.explanations.wire import decode_body
+from autograder.suites.support.groups.simulated_group import SimulatedGroup
+from autograder.suites.support.pictures.games import GroupGame
+from autograder.suites.support.pictures.store_game import StoreGame
+from autograder.suites.support.pictures.store_labels import label_of
+from autograder.testkit import Message, assert_linearizable
 
 _CLIENTS = {"c1": Place(0, 12, "left"), "c2": Place(0, 88, "left")}
 _SERVERS = Place(72, 0, "right"), Place(100, 50, "right"), Place(72, 100, "right")

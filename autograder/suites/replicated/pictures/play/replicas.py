@@ -10,15 +10,15 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 
+from autograder.base.sanitize import line
 from autograder.play.picture import Chip, Row, color, latest
-from autograder.sanitize import line
-from autograder.suites.replicated.play.commands import Commands, command_in
-from autograder.suites.support.fake_raft import Entry, Server
-from autograder.suites.support.open_requests import OpenRequests, Received
-from autograder.suites.support.requests import MISMATCH, MISSING
-from autograder.suites.support.simulated_group import SimulatedGroup
-from autograder.suites.support.store_labels import pair
-from autograder.testing import Event, Message
+from autograder.suites.replicated.pictures.play.commands import Commands, command_in
+from autograder.suites.support.groups.fake_raft import Entry, Server
+from autograder.suites.support.groups.simulated_group import SimulatedGroup
+from autograder.suites.support.operations.requests import MISMATCH, MISSING
+from autograder.suites.support.pictures.open_requests import OpenRequests, Received
+from autograder.suites.support.pictures.store_labels import pair
+from autograder.testkit import Event, Message
 
 _SHOWN_ENTRIES, _SHOWN_VALUES = 10, 4
 _MAX_CHIP = 16  # characters

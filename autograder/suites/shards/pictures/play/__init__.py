@@ -6,6 +6,6 @@ grid.py       the grid of groups by shard, and the narration of its changes
 labels.py     the labels of the messages
 """
 
-from autograder.suites.shards.play.game import Game
+from autograder.suites.shards.pictures.play.game import Game
 
 __all__ = ["Game"]

@@ -4,21 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator
 
+from autograder.base.wording import counted
 from autograder.checkers import Operation
-from autograder.checkers.labels import counted
 from autograder.play.goals import Goal
 from autograder.play.picture import Actor, Button, Label, Place, Row
 from autograder.play.recording import Pace
-from autograder.suites.shards.configs import Config
-from autograder.suites.shards.deployment import deploy
-from autograder.suites.shards.play import grid
-from autograder.suites.shards.play.grid import GROUPS
-from autograder.suites.shards.play.holdings import Holdings, Phase
-from autograder.suites.shards.play.labels import group_label, store_label
-from autograder.suites.support.open_requests import OpenRequests
-from autograder.suites.support.requests import WRONG_GROUP
-from autograder.suites.support.store_game import StoreGame
-from autograder.testing import Event, Message
+from autograder.suites.shards.harness.configs import Config
+from autograder.suites.shards.harness.deployment import deploy
+from autograder.suites.shards.pictures.play import grid
+from autograder.suites.shards.pictures.play.grid import GROUPS
+from autograder.suites.shards.pictures.play.holdings import Holdings, Phase
+from autograder.suites.shards.pictures.play.labels import group_label, store_label
+from autograder.suites.support.operations.requests import WRONG_GROUP
+from autograder.suites.support.pictures.open_requests import OpenRequests
+from autograder.suites.support.pictures.store_game import StoreGame
+from autograder.testkit import Event, Message
 
 _MOVER = "mover"
 _PLACES = {

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
-from autograder.checkers.labels import counted, format_value, join_names
+from autograder.base.sanitize import line
+from autograder.base.wording import counted, format_value, join_names
 from autograder.play.picture import Chip, Row, color
-from autograder.sanitize import line
-from autograder.suites.shards.configs import SHARDS, Config
-from autograder.suites.shards.play.holdings import Copy, Phase
+from autograder.suites.shards.harness.configs import SHARDS, Config
+from autograder.suites.shards.pictures.play.holdings import Copy, Phase
 
 GROUPS = "ABC"
 _TABLE = "shard"

@@ -13,9 +13,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from autograder.suites.shards.configs import SHARDS, shard_of
-from autograder.suites.support.open_requests import Received
-from autograder.suites.support.requests import MISSING, WRONG_GROUP
+from autograder.suites.shards.harness.configs import SHARDS, shard_of
+from autograder.suites.support.operations.requests import MISSING, WRONG_GROUP
+from autograder.suites.support.pictures.open_requests import Received
 
 
 class Phase(enum.Enum):

@@ -7,10 +7,10 @@ from typing import Any
 import msgspec
 
 from autograder.play.picture import Label
-from autograder.suites.shards.configs import Config
-from autograder.suites.support.store_labels import label_of
-from autograder.suites.support.wire import decode_body
-from autograder.testing import Message
+from autograder.suites.shards.harness.configs import Config
+from autograder.suites.support.explanations.wire import decode_body
+from autograder.suites.support.pictures.store_labels import label_of
+from autograder.testkit import Message
 
 _RESULTS = {"freeze_ok": "frozen", "install_ok": "installed", "delete_ok": "deleted"}
 

@@ -1,0 +1,1 @@
+"""The pictures of a run, which no verdict depends on."""

@@ -1,0 +1,1 @@
+"""The sequences of calls and faults that the tests run."""

@@ -1,0 +1,1 @@
+"""Handles that run a clerk's operations, a fake clerk, and the contract of every clerk."""

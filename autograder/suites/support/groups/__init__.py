@@ -1,0 +1,1 @@
+"""Replica groups on the fake Raft, with manual or automatic elections."""

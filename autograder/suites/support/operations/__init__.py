@@ -1,0 +1,1 @@
+"""Requests and operations in flight: their deadlines, outcomes, messages and rates."""

@@ -1,0 +1,1 @@
+"""The moves, labels and narration that several labs' games share."""

@@ -1,0 +1,1 @@
+"""Generated scenarios for any lab: random walks, pauses and task races."""

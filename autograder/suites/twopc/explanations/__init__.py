@@ -1,0 +1,1 @@
+"""The explanations of a failed run: its cause, and the evidence to quote."""
