@@ -111,7 +111,6 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def _add_hidden_options(add: Callable[..., None]) -> None:
-    add("--smaller", dest="minimize", type=int, help=argparse.SUPPRESS)  # as released
     add("--counted", action="append", default=[], help=argparse.SUPPRESS)  # have points
     add("--instructor-tests", action="append", default=[], help=argparse.SUPPRESS)
     add("--lab-definition", action="append", default=[], help=argparse.SUPPRESS)
@@ -120,7 +119,7 @@ def _add_hidden_options(add: Callable[..., None]) -> None:
     add("--every-problem", action="store_true", help=argparse.SUPPRESS)  # for `grade -v`
     add("--by-step", action="store_true", help=argparse.SUPPRESS)  # for a student's whole lab
     add("--figures", help=argparse.SUPPRESS)  # diagrams to embed in a grade report
-    add("--display-name", "--shown", help=argparse.SUPPRESS)  # for the root in reports
+    add("--display-name", help=argparse.SUPPRESS)  # for the root in reports
 
 
 @pytest.hookimpl(tryfirst=True)

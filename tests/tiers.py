@@ -111,7 +111,6 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
     group.addoption("--part", action="append", choices=PARTS, help="only run this part's tests")
     group.addoption("--all", action="store_true", help="run every tier, even without a path")
-    group.addoption("--sample", action="store_true", help="has no effect")  # as released
 
 
 def pytest_configure(config: pytest.Config) -> None:

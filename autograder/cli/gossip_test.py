@@ -132,7 +132,7 @@ _FAULTS_HELP = "\b\nFaults for --nemesis:\n" + "\n".join(
     1,
     "Number of runs. Stops at the first that is not valid.",
 )
-@click.option("--recovery-time", "--calm", type=Number(0, 3_600), help="Recovery time before the "
+@click.option("--recovery-time", type=Number(0, 3_600), help="Recovery time before the "
               "final reads, in seconds, if the workload has any.  [default: 10]")  # fmt: skip
 @click.option("--seed", type=int, help="Seed for all random choices.  [default: random]")
 @click.option(

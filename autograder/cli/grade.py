@@ -105,7 +105,6 @@ _SEARCHES = 1  # the default of --minimize
 )
 @click.option(
     "--minimize",
-    "--smaller",
     type=click.IntRange(min=0),
     default=_SEARCHES,
     show_default=True,
@@ -119,7 +118,7 @@ _SEARCHES = 1  # the default of --minimize
 @click.option("-v", "--verbose", is_flag=True, help="Show every rule, problem and test.")
 @click.option("--figures", type=click.Path(path_type=Path), hidden=True)  # a directory for diagrams
 @click.option("--journal", type=Output(), hidden=True)  # see `append_to_journal`
-@click.option("--display-name", "--shown", hidden=True)  # for the root in reports
+@click.option("--display-name", hidden=True)  # for the root in reports
 def grade_command(
     root: Path,
     names: tuple[str, ...],

@@ -79,12 +79,9 @@ class _InternalError(click.ClickException):
 @directory_option("--results", "results", "The directory for the results.")
 @sandbox_option
 @click.option("--unconfined", is_flag=True, help="Grade even if no sandbox is available.")
-@click.option(
-    "--minimize", "--smaller", is_flag=True, help="Minimize one failed test of each submission."
-)
+@click.option("--minimize", is_flag=True, help="Minimize one failed test of each submission.")
 @click.option(
     "--retry-undecided",
-    "--again",
     is_flag=True,
     help="Regrade submissions that have undecided tests.",
 )

@@ -60,7 +60,6 @@ class _DisplayedTime(click.DateTime):
 @directory_option("--into", "submitted", "The directory that receives the submissions.")
 @click.option(
     "--owners",
-    "--whose",
     type=click.Path(path_type=Path, dir_okay=False),
     default=Path("whose.csv"),
     show_default=True,

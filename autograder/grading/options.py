@@ -15,10 +15,10 @@ _PREFIX = "autograder_"
 _KEY = pytest.StashKey[Namespace]()
 
 
-def add_option(group: pytest.OptionGroup, name: str, *aliases: str, **settings: Any) -> None:
+def add_option(group: pytest.OptionGroup, name: str, **settings: Any) -> None:
     """Add an option, with a prefix if its name is taken."""
     try:
-        group.addoption(name, *aliases, **settings)
+        group.addoption(name, **settings)
     except (ArgumentError, ValueError):
         group.addoption(_prefixed(name), **settings)
 

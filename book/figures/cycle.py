@@ -49,32 +49,6 @@ def txn(
     )
 
 
-def on_used_keys(history: Iterable[Operation]) -> list[Operation]:
-    """Prefix a history of committed list transactions with one that appends 0 to every key."""
-    transactions = [(each.client, each.result) for each in history]
-    keys = sorted({key for _, steps in transactions for _, key, _ in steps})
-    converted = [txn("S", *(("append", key, 0) for key in keys), at=(0, 1))]
-    for client, steps in transactions:
-        steps = [(verb, key, [0, *value] if verb == READ else value) for verb, key, value in steps]
-        converted.append(txn(client, *steps, at=(2, 12)))
-    return converted
-
-
-def as_registers(history: Iterable[Operation]) -> list[Operation]:
-    """Convert committed list transactions to the equivalent transactions on registers."""
-    return [
-        txn(
-            each.client,
-            *(
-                (verb, key, value[-1]) if verb == READ else ("w", key, value)
-                for verb, key, value in each.result
-            ),
-            at=(each.invoked / 1000, (each.returned or 0) / 1000),
-        )
-        for each in history
-    ]
-
-
 def cycle(history: Iterable[Operation], model: str, title: str) -> Figure:
     """Draw the cycle that a consistency model forbids in a history, with the checker's explanation.
 

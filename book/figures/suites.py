@@ -7,10 +7,7 @@ from types import ModuleType
 from autograder.base.catalog import LABS
 from autograder.cluster.runner.discovery import module_of
 from autograder.grading.tests import ListedTest, tests_by_module
-from autograder.testing import suite_of
 from book.figures.page import Figure, assets, prose, text
-
-__all__ = ["suite_of", "suite_table"]  # released chapters import `suite_of` from here
 
 
 def suite_table(lab: str) -> Figure:

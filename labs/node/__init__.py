@@ -38,8 +38,6 @@ from labs.node.messages import Message, Request
 from labs.node.node import Node
 from labs.node.part import Part
 
-Mistake = UsageError  # the former name
-
 __all__ = [
     "Aborted",
     "CallTimeout",
@@ -50,7 +48,6 @@ __all__ = [
     "KeyDoesNotExist",
     "MalformedRequest",
     "Message",
-    "Mistake",
     "Node",
     "NodeError",
     "NodeNotFound",

@@ -10,7 +10,6 @@ import pytest
 from autograder.base.catalog import own_files
 from autograder.play.examples import example_path
 from autograder.play.replay import game_of, playable_labs
-from book.figures.guided_game import guided_game
 from tests.book.session import PHONE, PYTHON_TIMEOUT, WIDE, open_session
 from tests.book.test_buttons import STORE
 from tests.book.workspace import CLERK, PASSED, SERVER, SOLUTION, STUB, Workspace, open_workspace
@@ -316,10 +315,3 @@ def test_lab_without_a_game_has_no_tab(tab):
     tab.enter("lease.html?play")
     assert tab.page.locator("#step").is_visible()
     assert not tab.page.locator("#pane-tabs [data-pane=play]").is_visible()
-
-
-def test_released_guided_game_shows_a_recording(tab):
-    figure = guided_game(SOLUTIONS)
-    assert "wins term 2" in figure.words
-    tab.page.set_content(figure._repr_html_())
-    tab.page.locator(".play-disc", has_text="n3").wait_for()

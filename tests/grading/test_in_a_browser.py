@@ -16,9 +16,9 @@ for missing in ("psutil", "pwd", "resource", "xdist"):
     sys.modules[missing] = None
 
 from autograder.base.catalog import LABS, REPOSITORY
-from autograder.grading.grade import Order, grade
+from autograder.grading.grade import GradingRequest, grade
 
-[lock] = grade(Order(REPOSITORY / "solutions", [LABS["lock"]], seeds=1)).labs
+[lock] = grade(GradingRequest(REPOSITORY / "solutions", [LABS["lock"]], seeds=1)).labs
 print(lock.points, "of", lock.max_points, {test.command.partition(" --host ")[2] for test in lock.tests})
 """
 

@@ -37,9 +37,3 @@ def test_the_error_table_matches_the_code() -> None:
     assert [(name, int(code), definite == "yes") for name, code, definite in rows] == [
         (cls.__name__, code, cls.definite) for code, cls in RPCError.by_code.items()
     ]
-
-
-def test_star_import_provides_the_former_name_of_usage_error() -> None:
-    namespace: dict[str, object] = {}
-    exec("from labs.node import *", namespace)
-    assert namespace["Mistake"] is namespace["UsageError"]

@@ -13,7 +13,7 @@ from autograder.base.main_path import MAIN_LABS
 from autograder.cluster.runner.decorators import RULES, citations_of
 from autograder.grading import tests
 from autograder.grading.handout_rules import rules_in, with_budgets
-from autograder.testing import Requirement
+from autograder.testing import Requirement, suite_of
 
 ROW = re.compile(r"^\| `(test_\w+)\.py`: .+ \| (\d+) \|$", re.MULTILINE)
 LABS_WITH_TABLE = [lab for lab in LABS if lab != "mapreduce"]  # its handout has no table of points
@@ -56,7 +56,7 @@ def numbered_rules(lab: str) -> dict[str, set[int]]:
 @pytest.mark.parametrize("lab", LABS)
 def test_every_test_cites_rules_that_exist(lab: str) -> None:
     sections = numbered_rules(lab)
-    for name, test in tests.suite_of(lab).items():
+    for name, test in suite_of(lab).items():
         assert citations_of(test), f"{name} needs @enforces"
         for citation in citations_of(test):
             assert citation.section in sections, f"{name} cites {citation}"

@@ -20,11 +20,9 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from autograder.base.catalog import REPOSITORY
 from autograder.course.distribution.manifest import MANIFEST_FILE, read_manifest
 from autograder.course.grades.ledger import read_ledger
 from autograder.course.runner.result_store import decode_record
-from autograder.testing import Verdict, run_test
 from tests.course.classes import autograder, use_tiny_lock_suite
 from tests.services.store.test_commands import command
 from tests.upgrades.archives import extract
@@ -147,25 +145,3 @@ def test_a_printed_plan_with_network_faults_is_accepted(data: Path, mutant: str)
     done = repeat(data / "plans" / mutant)
     passed = done.returncode == pytest.ExitCode.OK and "1 passed" in done.stdout
     assert passed or "\nobserved  " in done.stdout, done.stdout + done.stderr
-
-
-@pytest.mark.slow
-def test_a_test_with_the_twopc_helpers_of_the_release_passes() -> None:
-    from autograder.suites.twopc.harness import nodes, scripted_coordinator, scripted_peers
-    from autograder.suites.twopc.scenarios import whole_store
-
-    async def participant(cluster) -> None:
-        tc = await scripted_coordinator.start(cluster, scripted_coordinator.Fault(servers=3))
-        transaction = await tc.prepared(writes={"alice": "1"})
-        for fault in nodes.change_leader, nodes.restart, nodes.restart_from_snapshot:
-            await fault(tc.group)
-        await tc.commit(transaction)
-        await tc.must_get("alice", ("1", 1), f"{tc.name(transaction)} committed")
-        assert "alice" in await nodes.take_snapshot(tc.group)
-
-    async def coordinator(cluster) -> None:
-        await whole_store.crash_everywhere(await scripted_peers.start(cluster), client_retries=True)
-
-    for test in participant, coordinator:
-        outcome = run_test(test, REPOSITORY / "solutions", host="inline")
-        assert outcome.verdict is Verdict.PASS, outcome.seen

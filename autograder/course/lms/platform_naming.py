@@ -18,7 +18,6 @@ from autograder.course.settings.platform_times import (
 )
 from autograder.course.submission_files.archives import ZIP_ERRORS
 from autograder.course.submission_files.directory import PathParts
-from autograder.course.submissions.timestamps import parse_date
 
 CANVAS = re.compile(
     r"(?:(?:(?P<anonymous_late>LATE_anon|anon_LATE)|anon)_(?P<anonymous>[^_]+)"
@@ -185,11 +184,6 @@ def parse_yaml_scalar(text: str) -> str:
     return "" if text in ("null", "~") else text
 
 
-def parse_gradescope_time(text: str) -> datetime | None:
-    """Parse a timestamp such as `2026-11-09 14:00:00.000000000 Z`."""
-    return parse_date(gradescope_date(text), None)
-
-
 def moodle(entries: Sequence[Entry]) -> list[Submission]:
     """Find the submissions in a Moodle download.
 
@@ -253,11 +247,6 @@ def brightspace(entries: Sequence[Entry]) -> list[Submission]:
             new = Submission(name["place"], entry.parts[:at], name["number"], [who], date=date)
             found.add(new).files.append((path, entry))
     return list(found.values())
-
-
-def parse_brightspace_time(date: str) -> datetime | None:
-    """Parse a date such as `Nov 9, 2026 430 PM`, `9 novembre 2026 16:30` or `2026-11-09 1630`."""
-    return parse_date(brightspace_date(date), None)
 
 
 def canvas(entries: Sequence[Entry]) -> list[Submission]:

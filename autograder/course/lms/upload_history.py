@@ -29,9 +29,6 @@ class TimeProblem(StrEnum):
     NOT_IN_METADATA = "submission_metadata.yml has no time for it"
 
 
-OLD_WORKSHEET = TimeProblem.MISMATCH  # its released name
-
-
 class Upload(Struct, frozen=True):
     """A receipt's `Version`, whose stored date is split into `date` and `problem`."""
 

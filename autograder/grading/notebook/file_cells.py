@@ -50,7 +50,6 @@ class WriteAction(enum.Enum):
     KEEP_FILE = enum.auto()  # the cell is the stub, and the student works in an editor
     CONFLICT = enum.auto()
     LOAD_FILE = enum.auto()  # into the cell, which has no work of its own
-    KEEP_COPY = CONFLICT  # its released name
 
 
 def choose_action(

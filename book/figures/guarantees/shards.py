@@ -7,7 +7,6 @@ from book.figures.cells import NO_CALENDAR, UNTESTED, no, shown
 TITLE = "Shards"
 ABOUT = "The crashed client is the shard controller. The configuration store never fails."
 
-WITHHELD_REPLY = "a fake group withholds a reply forever"
 SENT_TWICE = "the test itself sends each request again"
 SEE_REPLICATED = "the replicated lab covers disk faults and partitioned leaders"
 

@@ -52,9 +52,6 @@ class AtomicDesk(Desk):
         return Sold(left)
 
 
-NotingAfter = AtomicDesk  # the name that older notebooks use
-
-
 class Locking(Desk):
     """A desk that holds a lock during the check and the update."""
 

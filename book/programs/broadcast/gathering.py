@@ -25,6 +25,3 @@ class Batching(BaseNode):
         batch, self.batch = self.batch, []
         for neighbor in self.neighbors:
             self.send(neighbor, Gossip(batch))
-
-
-Gathering = Batching  # the name that released notebooks start

@@ -14,9 +14,6 @@ def elementwise_max(one: Vector, other: Vector) -> Vector:
     return {name: max(one.get(name, 0), other.get(name, 0)) for name in {**one, **other}}
 
 
-places = elementwise_max  # the name that released notebooks import
-
-
 def laws(merge: Merge[StateT], states: Iterable[StateT]) -> Mapping[str, str]:
     """Test whether a merge is commutative, associative and idempotent on the given states."""
     samples = list(states)

@@ -6,7 +6,7 @@ import asyncio
 from dataclasses import dataclass
 
 from deduplication.journal import Append, Appended, Journal, Writer
-from labs.node import Message, Node, handler
+from labs.node import Message, handler
 
 
 class Remembering(Journal):
@@ -78,11 +78,3 @@ class Slow(Remembering):
             await asyncio.sleep(0.01)  # stands in for an RPC that checks permissions
             self.table[request_id] = self.write(request.line)
         return self.table[request_id]
-
-
-class Namesake(Writer):
-    """A writer that uses its node's ID as its client ID, like all other writers on that node."""
-
-    def __init__(self, node: Node, server: str) -> None:
-        super().__init__(node, server)
-        self.name = node.id

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import asyncio
 import time
 from dataclasses import dataclass
 
-from durability.notes import FILE, Notes, Save, Saved
+from durability.notes import FILE, Notes
 from labs.node import CallTimeout, Message, Node, Request, handler
 
 
@@ -46,16 +45,3 @@ class Watcher:
         except CallTimeout:
             return "dead"
         return "alive"
-
-
-class InThread(SlowDisk):
-    """A server that writes in another thread. Another save can start at the `await`."""
-
-    saves = 0
-
-    @handler
-    async def save(self, request: Save) -> Saved:
-        text = f"{self.saves + 1}: {request.text}"
-        await asyncio.to_thread(self.store, text.encode())
-        self.saves, self.text = self.saves + 1, text
-        return Saved()

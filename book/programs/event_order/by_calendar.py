@@ -13,6 +13,3 @@ class ByWallClock(Member):
 
     def ordered(self) -> list[Post]:
         return sorted(self.posts, key=lambda post: post.stamp)
-
-
-ByCalendar = ByWallClock  # the name in released notebooks

@@ -54,11 +54,3 @@ class Buyer:
             return False
         await self.node.call(self.server, ReserveFor(self.name))
         return True
-
-
-class Customer(Buyer):
-    """The same client with the interface that released notebooks use."""
-
-    async def book(self, name: str) -> bool:
-        self.name = name
-        return await self.buy()

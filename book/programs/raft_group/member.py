@@ -75,5 +75,3 @@ class Member(Node):
     async def indexes(self) -> tuple[dict[str, int], dict[str, int]]:
         """Return a leader's `nextIndex` and `matchIndex` for each follower."""
         return dict(self.raft._next_index), dict(self.raft._match_index)
-
-    stand, forget = start_election, take_snapshot  # the names that released cells use

@@ -62,9 +62,6 @@ class ByWallClock:
         return (await self.node.call(self.server, Read())).value
 
 
-ByCalendar = ByWallClock  # the name in released notebooks
-
-
 class ByLamport(ByWallClock):
     """A client that timestamps writes with a Lamport clock."""
 

@@ -46,7 +46,3 @@ class DedupClient:
                 return (await self.node.call(self.server, request, timeout=0.1)).total
             except CallTimeout:
                 continue
-
-
-# Released notebooks use these names.
-NamedCounter, Naming = DedupCounter, DedupClient

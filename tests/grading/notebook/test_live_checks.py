@@ -201,7 +201,7 @@ def test_an_interrupt_kills_all_processes(
 
     monkeypatch.setattr(check_run, "RunnerProcess", Watched)
     monkeypatch.chdir(SOLUTIONS)
-    with pytest.raises(live_checks.ChecksInterrupted):
+    with pytest.raises(check_run.ChecksInterrupted):
         check("lock", "holders")
     assert "interrupted" in capsys.readouterr().out
     assert len(children) > 1
@@ -212,7 +212,7 @@ def test_the_runner_exits_when_its_kernel_dies(tmp_path: Path) -> None:
     """A killed kernel cannot clean up, so the runner only sees its pipe close."""
     script = (
         "import sys; from pathlib import Path\n"
-        "from autograder.grading.notebook.live_checks import RunnerProcess\n"
+        "from autograder.grading.notebook.check_run import RunnerProcess\n"
         "from autograder.grading.notebook.events import Checks\n"
         f"child = RunnerProcess(Checks({str(SOLUTIONS)!r}, 'lock', '', {str(tmp_path)!r}, '..', 1))\n"
         "next(child.events()); print(child.pid, flush=True); sys.stdin.read()\n"
@@ -274,7 +274,7 @@ def test_errors_are_shown_without_a_traceback() -> None:
     for error in (
         live_checks.ChecksFailed("a"),
         live_checks.CannotCheck("b"),
-        live_checks.ChecksInterrupted("c"),
+        check_run.ChecksInterrupted("c"),
     ):
         assert error._render_traceback_() == [f"{type(error).__name__}: {error}"]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# expected: valid with `-w kafka --node-count 1 --concurrency 2n --rate 1000 --time-limit 4 --calm 1`
+# expected: valid with `-w kafka --nodes n0 --concurrency 2n --rate 1000 --time-limit 4 --recovery-time 1`
 # A commit replaces the one before, which may have been greater.
 """One node with logs in memory."""
 

@@ -66,10 +66,6 @@ class Holders(Contenders):
         """Return the client with the latest grant, unless it has called `release`."""
         return self._held[name].client if name in self._held else None
 
-    def held_since(self, name: str) -> float:
-        """Return the earliest time at which the holder's lease can have started."""
-        return self._held[name].since
-
     def set_latency(self, seconds: float) -> None:
         """Delay every reply of the store by `seconds`, and extend the deadlines to match."""
         self.store.policy = all_late(seconds)

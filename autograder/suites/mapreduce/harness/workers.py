@@ -184,13 +184,6 @@ class Workers:
             await self._wait_or_exit(point.reached.wait(), worker)
         await self.cluster.crash(worker)
 
-    def delay_acknowledgment(self, worker: Member, kind: str) -> None:
-        """Delay the first message to a worker after its map or reduce by one second."""
-        point = First(1, lambda m: m.dest == worker.id and self._has_done(worker, kind), (1.0,))
-        self.cluster.network.rule(
-            point, what=f"a message to {worker.id} after a {kind} is 1 s late"
-        )
-
     async def kill_before_reply(self, worker: Member) -> None:
         """Kill a worker while the next message to it is in flight."""
         point = First(1, lambda message: message.dest == worker.id)

@@ -311,16 +311,6 @@ class ScriptedPeers:
         """Return the requests of this type in `received[since:]`."""
         return [request for request in self.received[since:] if isinstance(request.body, type)]
 
-    async def longest_gaps(self, seconds: float) -> dict[str, float]:
-        """Wait for `seconds`, and return each peer's longest gap between the leader's requests."""
-        began = self.cluster.now
-        await asyncio.sleep(seconds)
-        return self.longest_gaps_since(began)
-
-    def longest_gaps_since(self, began: float) -> dict[str, float]:
-        """Return each peer's longest gap between the leader's requests since a time."""
-        return {peer: self._longest_gap(peer, began)[0] for peer in self.peers}
-
     def _longest_gap(self, peer: str, began: float) -> tuple[float, float]:
         """Return the length and the start of a peer's longest gap since a time."""
         led = (r for r in self.received if r.now >= began and not isinstance(r.body, RequestVote))

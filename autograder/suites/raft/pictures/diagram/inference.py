@@ -50,10 +50,6 @@ class LogTracker:
         """Record a submitted command. If the server is the leader, the entry dates from this time."""
         self._submitted[server, command] = now
 
-    def on_placed(self, now: int, server: str, index: int, entry: Entry) -> None:
-        """Record that a leader has the entry whose place `submit` has returned."""
-        self._put(now, server, index, entry)
-
     def on_append_sent(self, now: int, server: str, request: AppendEntries) -> None:
         """Record that a leader has the entries that it sends, and the one before them."""
         self._add_entries(now, server, request, own=True)
