@@ -210,6 +210,11 @@ def _notes(planned: Plan) -> Iterator[str]:
     for title, names in lists.items():
         if names:
             yield f"{title}, so unchanged ({len(names)}): {'; '.join(names)}"
+    if planned.absent:
+        yield (
+            "To give a zero to students who were not graded, import again with this gradebook as "
+            "--roster, or add them to nbgrader's class list. Then grade again."
+        )
 
 
 def _column_problems(planned: Plan) -> Iterator[str]:
@@ -239,3 +244,8 @@ def _student_problems(planned: Plan, overwrite: bool) -> Iterator[str]:
     yield from listed("To review in nbgrader's formgrader", review)
     yield from listed("Ambiguous, so unchanged", planned.ambiguous)
     yield from listed("Graded, but not in the gradebook", planned.unknown)
+    if planned.ambiguous or planned.unknown:
+        yield (
+            "Each student needs one directory, named after their login. After renaming or removing "
+            "a directory, delete its old files in the results' students/, and grade again."
+        )

@@ -27,6 +27,9 @@ from autograder.course.submissions.timestamps import (
     timestamp_text,
 )
 
+_LOOK_UP_UPLOAD = (
+    "Import a new download and worksheet. If the hold remains, enter the time as submitted_at"
+)
 _ROUNDING = timedelta(minutes=1)  # of a worksheet's times
 
 
@@ -54,19 +57,20 @@ def _checked(time: datetime, evidence: Evidence, student: str) -> Arrival:
     receipt, name = evidence.receipt(student), f"the {evidence.lab.assignment} submission"
     if not evidence.settings.zone and lacks_zone(receipt.date):
         bounds = possible_times(receipt.date, None)
-        return UnknownTime(f"the time of {name} has no zone", "Set timezone", False, *bounds)
+        remedy = "Set timezone in course.toml to the platform's zone"
+        return UnknownTime(f"the time of {name} has no zone", remedy, False, *bounds)
     seen = evidence.sighting(student)
     if not (seen and receipt.findings and seen.platform == "Moodle"):
         return time
     if is_after(time, seen.first):
         reason = f"the code of {name} was downloaded before its time in the worksheet"
-        return UnknownTime(reason, latest=seen.first.latest)
+        return UnknownTime(reason, _LOOK_UP_UPLOAD, latest=seen.first.latest)
     if is_older(receipt.findings.status_at, seen.first.earliest):
         reason = f"the worksheet is older than the download of {name}"
         return UnknownTime(reason, "Import a new worksheet", False, time, seen.first.latest)
     if is_older(seen.status_at, seen.first.earliest) and unchanged(receipt.versions)[1:]:
         reason = f"two worksheets have different times for {name}"
-        return UnknownTime(reason, earliest=time, latest=seen.first.latest)
+        return UnknownTime(reason, _LOOK_UP_UPLOAD, earliest=time, latest=seen.first.latest)
     return time
 
 
@@ -82,12 +86,15 @@ def _undated(evidence: Evidence, student: str) -> UnknownTime:
     is_on_time_on_platform = any(each.late is not None for each in uploads)
     was_late = seen and seen.was_late and uploads and seen.upload == uploads[0].upload
     if was_late and is_on_time_on_platform and deadline and deadline == evidence.rules.due:
-        return UnknownTime(f"only an earlier download marked the {name} submission as late")
+        reason = f"only an earlier download marked the {name} submission as late"
+        return UnknownTime(reason, "Enter the student's extension, or the time as submitted_at")
     if not deadline or is_on_time_on_platform:
         return absent_time(name)
     if seen and seen.committed and evidence.is_late(student, seen.committed):
         when = format_time(seen.committed, evidence.settings.zone)
-        return UnknownTime(f"the last commit to {name} is dated {when}, after the deadline")
+        reason = f"the last commit to {name} is dated {when}, after the deadline"
+        remedy = "Enter the time of the push as submitted_at in your table of exceptions"
+        return UnknownTime(reason, remedy)
     lacked_at = evidence.lacked_at(student)
     if is_older(lacked_at, deadline):
         return absent_time(name)

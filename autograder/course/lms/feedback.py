@@ -22,7 +22,9 @@ from autograder.course.lms.roster import Person
 from autograder.course.lms.roster_matching import Roster
 
 CANVAS, MOODLE = "Canvas", "Moodle"
-NOT_ENROLLED = "is not in the roster"
+_SEND_YOURSELF = "send the report yourself"
+NOT_ENROLLED = f"is not in the roster; unless the student has left, {_SEND_YOURSELF}"
+_AMBIGUOUS = f"matches several students in the roster; {_SEND_YOURSELF}"
 _CANVAS_ACCOUNT = re.compile(rf"{CANVAS}: (?:.*_)?(?P<user>\d+)", re.DOTALL)
 # Canvas shows the attachment under the name of the file that the student submitted.
 _CANVAS_NOTE = (
@@ -116,10 +118,10 @@ def _identify(reports: Sequence[Report], roster: Roster, result: Packed) -> dict
     owners = {}
     for student, people in candidates.items():
         if len(people) != 1:
-            reason = "matches several students in the roster" if people else NOT_ENROLLED
-            result.withheld.setdefault(student, reason)
+            result.withheld.setdefault(student, _AMBIGUOUS if people else NOT_ENROLLED)
         elif len(rivals := claims[person := people.pop()]) > 1:
-            result.withheld.setdefault(student, f"{' and '.join(rivals)} match {person.shown}")
+            reason = f"{' and '.join(rivals)} match {person.shown}; {_SEND_YOURSELF}"
+            result.withheld.setdefault(student, reason)
         else:
             owners[student] = person
     return owners
@@ -173,7 +175,7 @@ def _canvas_entries(
             name = f"{_letters(team[0].student)}_{numbers}_{title}-report.html"
             yield name, _CANVAS_NOTE + pages.pop()
             continue
-        result.withheld |= {each.student: reason for each in team}
+        result.withheld |= {each.student: f"{reason}; {_SEND_YOURSELF}" for each in team}
 
 
 def _page(report: Report, is_shared: bool) -> bytes:

@@ -169,7 +169,10 @@ def _obstacle(change: Change, person: Person, column: Column) -> str:
     if person.is_locked:
         return f"Moodle would ignore {change.new}; unlock the grade, and export the worksheet again"
     if column.scale and change.new not in column.scale:
-        return f"Moodle would ignore {change.new}, which is not on the assignment's scale"
+        return (
+            f"Moodle would ignore {change.new}, which is not on the assignment's scale; "
+            "grade the assignment in points, and export the worksheet again"
+        )
     return ""
 
 

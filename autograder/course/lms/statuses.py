@@ -33,7 +33,7 @@ def unknown_statuses(people: Sequence[Person]) -> Iterator[str]:
     translated = (each for each in people if each.platform == "Moodle" and not each.is_english)
     if counts := Counter(filter(None, (unknown_state(each.status) for each in translated))):
         states = ", ".join(f"{text!r} ({counted(n, 'student')})" for text, n in counts.items())
-        yield f"Unrecognized Moodle statuses: {states}. Any files are graded as usual."
+        yield f"Unrecognized Moodle statuses: {states}. All files are graded, even drafts."
 
 
 def _gradescope(person: Person) -> Status:

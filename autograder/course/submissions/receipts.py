@@ -272,7 +272,10 @@ def read_arrival(
         reason = f"the time of {name} is unusable ({receipt.unreadable:.100})"
         date = unchanged(receipt.versions)[0].date if receipt.versions else ""
         is_ambiguous = date and not exact_time(date, zone)
-        remedy = f"{ENTER_TIME}, or correct the cause, remove {directory} and import again"
+        remedy = (
+            f"{ENTER_TIME}, or correct the cause on the platform, remove {directory} and import "
+            "a new download and roster"
+        )
         return UnknownTime(
             reason, remedy, False, *possible_times(date if is_ambiguous else "", zone)
         )

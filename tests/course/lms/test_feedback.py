@@ -103,7 +103,9 @@ def test_a_canvas_team_gets_a_report_only_if_it_is_common() -> None:
     assert feedback().exit_code == 0
     assert delivered("canvas") == {"102 9002": "your team"}
     grade(ben=Verdict.FAIL)
-    assert "the team's reports differ" in feedback().output
+    output = " ".join(feedback().output.split())
+    assert "the team's reports differ" in output
+    assert "send the report yourself" in output
     assert delivered("canvas") == {}
 
 
@@ -124,6 +126,7 @@ def test_namesakes_and_strangers_are_withheld() -> None:
     output = feedback().output
     assert "Ann Lee: matches several students" in output
     assert "zed: is not in the roster" in output
+    assert " ".join(output.split()).count("send the report yourself") == 2
     assert delivered("moodle") == {"502": "ben"}
 
 

@@ -208,6 +208,8 @@ def test_students_without_a_grade_are_listed() -> None:
     assert "tnguyen: 10 points undecided" in output
     assert "Not graded, so unchanged (1): jvdveen" in output
     assert "Graded, but not in the gradebook (5):\n  talvikki" in output
+    assert "To give a zero" in output
+    assert "Each student needs one directory" in output
 
 
 def test_an_ungraded_class_is_reported(results: Path) -> None:
