@@ -112,19 +112,16 @@ parts:
   - caption: "For instructors: Getting started"
     chapters:
       - file: instructors
+      - file: instructors_platforms
+      - file: instructors_nbgrader
+      - file: instructors_gradescope
+  - caption: "For instructors: Grading"
+    chapters:
       - file: instructors_weekly
       - file: instructors_collect
       - file: instructors_grading
       - file: instructors_feedback
       - file: instructors_deadlines
-  - caption: "For instructors: Your platform"
-    chapters:
-      - file: instructors_canvas
-      - file: instructors_moodle
-      - file: instructors_git
-      - file: instructors_directories
-      - file: instructors_nbgrader
-      - file: instructors_gradescope
   - caption: "For instructors: Teaching"
     chapters:
       - file: syllabus
@@ -139,7 +136,6 @@ parts:
   - caption: "For instructors: Reference"
     chapters:
       - file: instructors_settings
-      - file: instructors_messages
       - file: instructors_cluster
       - file: promises
       - file: guarantees

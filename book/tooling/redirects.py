@@ -70,6 +70,11 @@ MOVED_PAGES = {
     "instructors_handout": "instructors_collect#hand-out-a-lab",
     "instructors_milestones": "instructors_deadlines#milestones",
     "instructors_grades": "instructors_grading#return-the-grades",
+    "instructors_canvas": "instructors_platforms",
+    "instructors_moodle": "instructors_platforms",
+    "instructors_git": "instructors_platforms",
+    "instructors_directories": "instructors_platforms",
+    "instructors_messages": "instructors_weekly#held-grades",
 }
 # The sections of `references` that only a chapter's Sources cover. These follow its key terms.
 MOVED_SOURCES = {

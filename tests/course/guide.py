@@ -6,6 +6,7 @@ It acts on three kinds of block, in the page's order:
 - In a `console` block, each line that starts with `$` is run, and the lines below it are its output.
 - A `csv-table` whose title is a file's name shows the columns of that file that its header names.
 
+On a page with tabs, it skips the blocks in all tabs but its own.
 `make snapshots` writes the actual outputs and tables into the page.
 """
 
@@ -13,6 +14,7 @@ from __future__ import annotations
 
 import csv
 import difflib
+import fcntl
 import io
 import re
 import shlex
@@ -31,23 +33,52 @@ from tests.course.fork_server import run_python
 Result = subprocess.CompletedProcess[str]
 
 BLOCK = re.compile(r"^```([^\n]*)\n((?::[^\n]*\n)+\n)?(.*?)^```$", re.MULTILINE | re.DOTALL)
+TAB = re.compile(r"^:::\{tab-item\} ([^\n]*)\n.*?^:::$", re.MULTILINE | re.DOTALL)
 PRELOADS = {"autograder": PRELOAD, "nbgrader": "tests.course.preload_nbgrader"}
 SECRET = "0123456789abcdef" * 4  # replaces each new secret, so that the seeds are always the same
-# A terminal shows a bar instead of these lines, whose order varies.
-PROGRESS = re.compile(r"^(\S+: (already )?graded|\d+ of \d+ done)\n", re.MULTILINE)
+# The guide omits the lines that only show progress.
+PROGRESS = re.compile(
+    r"^(\S+: (already )?graded|\d+ of \d+ done|.*\] \d+ of \d+ graded)\n", re.MULTILINE
+)
 
 
-def follow(page: str, directory: Path, config: pytest.Config) -> list[Result]:
-    """Follow a page in a directory, and return the result of each command, whose text is in `args`."""
+def follow(page: str, directory: Path, config: pytest.Config, tab: str = "") -> list[Result]:
+    """Follow a page in a directory, and return the result of each command, whose text is in `args`.
+
+    `tab` is the title of the tab to select in each set of tabs.
+    """
     file, reader = REPOSITORY / "book" / f"{page}.md", _Reader(directory)
     shown = file.read_text(encoding="utf-8")
-    actual = BLOCK.sub(reader.follow_block, shown)
+    assert tab in (TAB.findall(shown) or [""]), f"{file.name} has no tab {tab!r}"
+    blocks = [reader.follow_block(each) for each in _visible_blocks(shown, tab)]
     if config.option.update_snapshots:
-        file.write_text(actual, encoding="utf-8")
-    elif actual != shown:
+        _update(file, tab, blocks)
+    elif (actual := _with_blocks(shown, tab, blocks)) != shown:
         diff = "\n".join(difflib.unified_diff(shown.splitlines(), actual.splitlines(), lineterm=""))
         pytest.fail(f"{file.name} is out of date; `make snapshots` updates it.\n{diff}")
     return reader.results
+
+
+def _visible_blocks(text: str, tab: str) -> list[re.Match[str]]:
+    hidden = [range(*each.span()) for each in TAB.finditer(text) if each[1] != tab]
+    return [each for each in BLOCK.finditer(text) if all(each.start() not in e for e in hidden)]
+
+
+def _with_blocks(text: str, tab: str, blocks: list[str]) -> str:
+    """Return a page with new texts for the blocks that are visible with a tab."""
+    for old, new in reversed(list(zip(_visible_blocks(text, tab), blocks, strict=True))):
+        text = text[: old.start()] + new + text[old.end() :]
+    return text
+
+
+def _update(file: Path, tab: str, blocks: list[str]) -> None:
+    """Write the blocks into the page's latest text, which the test of another tab may have changed."""
+    with file.open("r+", encoding="utf-8") as page:
+        fcntl.flock(page, fcntl.LOCK_EX)
+        text = _with_blocks(page.read(), tab, blocks)
+        page.seek(0)
+        page.write(text)
+        page.truncate()
 
 
 @dataclass

@@ -1,11 +1,9 @@
-"""The guide's first page and its two references agree with the program. `week/` tests the other pages."""
+"""The guide's first page and its settings agree with the program. `week/` tests the other pages."""
 
 from __future__ import annotations
 
-import ast
 import csv
 import re
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -23,12 +21,7 @@ from tests.course.classes import LOCK
 from tests.course.guide import follow
 from tests.course.screenshots import check_screenshot
 
-
-def read_page(name: str) -> str:
-    return (REPOSITORY / "book" / f"{name}.md").read_text(encoding="utf-8")
-
-
-PAGE = read_page("instructors_settings")
+PAGE = (REPOSITORY / "book/instructors_settings.md").read_text(encoding="utf-8")
 SETTINGS, _, OPTIONAL_WEIGHTS = re.findall(r"^```toml\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
 
 
@@ -44,35 +37,9 @@ def test_first_page_needs_no_clone(tmp_path: Path, request: pytest.FixtureReques
 
 
 @pytest.mark.snapshot
-def test_secret_commands(tmp_path: Path, pytestconfig: pytest.Config) -> None:
+def test_secret_command(tmp_path: Path, pytestconfig: pytest.Config) -> None:
     results = follow("instructors_settings", tmp_path, pytestconfig)
-    assert [each.returncode for each in results] == [0, 0]
-
-
-def strings_in(node: ast.AST) -> Iterator[str]:
-    """Yield the strings in some code, except for docstrings, with `…` for each formatted value."""
-    match node:
-        case ast.Expr(value=ast.Constant()):
-            return
-        case ast.Constant(value=str(text)):
-            yield text
-        case ast.JoinedStr(values=parts):
-            yield "".join(e.value if isinstance(e, ast.Constant) else "…" for e in parts)
-    for child in ast.iter_child_nodes(node):
-        yield from strings_in(child)
-
-
-def test_reference_quotes_messages_of_the_program() -> None:
-    terms = re.findall(r"^(`.*`)\n: ", read_page("instructors_messages"), re.MULTILINE)
-    messages = re.findall(r"`(.*?)`", " ".join(terms))
-    program = "\n".join(
-        text
-        for package in ("cli", "cluster", "course")
-        for file in (REPOSITORY / "autograder" / package).rglob("*.py")
-        for text in strings_in(ast.parse(file.read_bytes()))
-    )
-    assert len(messages) > 50
-    assert [each for each in messages if each not in program] == []
+    assert [each.returncode for each in results] == [0]
 
 
 def test_example_settings_are_valid(tmp_path: Path) -> None:

@@ -58,7 +58,7 @@ def test_the_ordinary_week(tmp_path, monkeypatch, request):
         return result
 
     monkeypatch.setattr(guide, "_run", run_with_students)
-    *week, edit, _, conflict = guide.follow("instructors_nbgrader", course.folder, request.config)
+    week = guide.follow("instructors_nbgrader", course.folder, request.config)
 
     assert [each.args for each in week if each.returncode or "WARNING" in each.stdout] == []
     assert scores(course) == {
@@ -67,5 +67,3 @@ def test_the_ordinary_week(tmp_path, monkeypatch, request):
     students.steps(["fetch_feedback", "lock", "--student=dwu"])
     page = students.folder / "lock/feedback/2026-11-10 13:15:00 UTC/lock.html"
     assert "90 of 100 points" in page.read_text()
-    assert "set weights" in edit.stdout
-    assert (conflict.returncode, "two due dates" in conflict.stdout) == (1, True)

@@ -1,4 +1,4 @@
-"""The course directory of an instructor who has followed the guide's page for Canvas."""
+"""The course directory of an instructor who has followed the guide's recipe for Canvas."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def canvas(
 
     def build(directory: Path) -> None:
         download("canvas", directory)
-        results = follow("instructors_canvas", directory, pytestconfig)
+        results = follow("instructors_platforms", directory, pytestconfig, "Canvas")
         (directory / "exit-codes.json").write_text(json.dumps([r.returncode for r in results]))
 
     use_tiny_lock_suite(monkeypatch, *REAL_TESTS)

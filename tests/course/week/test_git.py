@@ -29,16 +29,18 @@ def commit(repository: Path, code: bytes, time: datetime) -> None:
 
 
 def publish(server: Path, course: Path) -> None:
-    """Create each student's repository from the stub, and list the students and the repositories."""
-    roster = "Name,Username,GitHub username,Lock\n"
+    """Create the repositories from the stub. List the students, and the repositories with work."""
+    roster, repositories = "Name,Username,GitHub username,Lock\n", ""
     for each in STUDENTS:
         account = f"{each.first}-{each.last}".lower()
         roster += f"{each.first} {each.last},{each.login},{account},\n"
         commit(server / f"lock-{account}", (GIVEN / "lock/lock.py").read_bytes(), at("11-02 09:00"))
         for time in each.uploads:
             commit(server / f"lock-{account}", each.code(time), time)
+        if each.uploads:
+            repositories += f"{(server / f'lock-{account}').as_uri()}\n"
     (course / "roster.csv").write_text(roster)
-    (course / "repositories.txt").write_text("".join(f"{e.as_uri()}\n" for e in server.iterdir()))
+    (course / "repositories.txt").write_text(repositories)
 
 
 @pytest.mark.nightly
@@ -55,7 +57,15 @@ def test_git_needs_only_the_late_time(
     monkeypatch.setattr(guide, "_run", run_in_november)
     publish(tmp_path / "server", tmp_path)
     reuse_verdicts(canvas, tmp_path)
-    results = guide.follow("instructors_git", tmp_path, pytestconfig)
+    results = guide.follow("instructors_platforms", tmp_path, pytestconfig, "Git")
     assert column(tmp_path / "roster.csv", "Username", "Lock") == GRADES
     assert [each.returncode for each in results if each.returncode] == [3, 1]
     assert column(tmp_path / "exceptions.csv", "student", "submitted_at").keys() == {"dwu"}
+
+    # A repository with only the starter code gets a zero too, and causes no hold.
+    guide._run("git -C clones clone --quiet ../server/lock-gus-berg", tmp_path)
+    commands = "import clones --roster roster.csv", "grade-class submitted"
+    imported, graded = (guide._run(f"autograder {each} --lab lock", tmp_path) for each in commands)
+    assert (imported.returncode, graded.returncode) == (0, 1)
+    assert list(tmp_path.glob("submitted/gberg/lock/**/lock.py"))
+    assert column(tmp_path / "results/lock/class.csv", "student", "final_points") == GRADES

@@ -1,4 +1,4 @@
-"""Each recipe in the guide grades the ordinary week correctly, and prints what its page shows."""
+"""Each tab of the guide's recipe grades the ordinary week correctly, and prints what it shows."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def recipients(directory: Path, first_id: int) -> set[str]:
 
 def test_canvas_needs_only_the_late_time(canvas: Path) -> None:
     assert column(canvas / "gradebook.csv", "SIS Login ID", "Lock (90177)") == GRADES
-    assert [code for code in json.loads((canvas / "exit-codes.json").read_text()) if code] == [3, 1]
+    assert [code for code in json.loads((canvas / "exit-codes.json").read_text()) if code] == [1]
     assert column(canvas / "exceptions.csv", "student", "submitted_at").keys() == {"dwu"}
     assert recipients(canvas, 48201) == GRADES.keys() - {"gberg", "krao"}
 
@@ -65,7 +65,7 @@ def test_the_examples_scores_are_those_of_the_whole_suite(canvas: Path) -> None:
 def test_moodle_needs_no_time(canvas: Path, tmp_path: Path, pytestconfig: pytest.Config) -> None:
     download("moodle", tmp_path)
     reuse_verdicts(canvas, tmp_path)
-    results = follow("instructors_moodle", tmp_path, pytestconfig)
+    results = follow("instructors_platforms", tmp_path, pytestconfig, "Moodle")
     assert column(tmp_path / "worksheet.csv", "Email address", "Grade") == GRADES
     assert [each.returncode for each in results if each.returncode] == [1]
     assert not column(tmp_path / "exceptions.csv", "student", "submitted_at")
@@ -78,7 +78,7 @@ def test_directories_need_only_the_late_time(
 ) -> None:
     download("directories", tmp_path)
     reuse_verdicts(canvas, tmp_path)
-    results = follow("instructors_directories", tmp_path, pytestconfig)
+    results = follow("instructors_platforms", tmp_path, pytestconfig, "Directories")
     assert column(tmp_path / "roster.csv", "Username", "Lock") == GRADES
     assert [each.returncode for each in results if each.returncode] == [1]
     assert column(tmp_path / "exceptions.csv", "student", "submitted_at").keys() == {"dwu"}
