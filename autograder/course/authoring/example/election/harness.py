@@ -1,9 +1,7 @@
-"""Helpers that the visible and the hidden tests share."""
-
-import asyncio
+"""The harness, which starts the nodes and sends them requests."""
 
 from election.messages import GetLeader
-from election.requirements import AGREES, ANSWERS
+from election.requirements import ANSWERS
 
 from autograder.testing import Cluster
 
@@ -24,15 +22,3 @@ async def leader_of(cluster: Cluster, id: str) -> str:
     with ANSWERS.checking(at_fault=id):
         reply = await cluster.call(id, GetLeader(), timeout=1 + MARGIN)
     return str(reply.get("leader"))
-
-
-async def agreed_leader(cluster: Cluster, group: list[str]) -> str:
-    """Wait for rule 1's deadline, and return the group's leader."""
-    await asyncio.sleep(3 + MARGIN)
-    leaders = {id: await leader_of(cluster, id) for id in group}
-    for id, leader in leaders.items():
-        outside = f"{id} named {leader}, which is down or unreachable"
-        AGREES.check(leader in group, outside, at_fault=id)
-    answers = ", ".join(f"{id} named {leader}" for id, leader in leaders.items())
-    AGREES.check(len(set(leaders.values())) == 1, answers, involved=group)
-    return leaders[group[0]]

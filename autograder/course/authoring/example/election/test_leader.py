@@ -2,7 +2,8 @@
 
 import asyncio
 
-from election.harness import agreed_leader, leader_of, start
+from election.checks import agreed_leader
+from election.harness import leader_of, start
 from election.requirements import STAYS
 
 from autograder.testing import Cluster, enforces, points

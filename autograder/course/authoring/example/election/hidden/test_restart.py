@@ -1,6 +1,7 @@
 """Tests that run only during grading."""
 
-from election.harness import agreed_leader, start
+from election.checks import agreed_leader
+from election.harness import start
 
 from autograder.testing import Cluster, enforces, points
 
