@@ -28,8 +28,8 @@ from sphinx.errors import ConfigError
 
 from autograder.base.catalog import LABS
 from autograder.base.main_path import WARM_UP_PAGE
-from autograder.base.steps import MODES
-from autograder.course.stubs.guidance import DESIGN_TITLE, Guidance, rewrite_in
+from autograder.course.stubs.guidance import DESIGN_TITLE, Guidance, edition_guidance, rewrite_in
+from autograder.course.stubs.markers import StubsError
 from autograder.course.stubs.notebook import pages_in
 from book.tooling.contents import main_path_first, read_contents, without_pages
 from book.tooling.prerequisites import with_prerequisites
@@ -60,7 +60,7 @@ def setup(app: Sphinx) -> dict[str, bool]:
     app.add_config_value("book_approaches", True, "env", (bool, str))
     app.add_config_value("book_mode", Guidance().mode, "env", str)
     app.add_config_value("omitted_titles", {}, "env", dict)
-    app.connect("config-inited", _validate_guidance)
+    app.connect("config-inited", lambda app, config: _guidance(config))
     app.connect("config-inited", _configure)
     app.connect("source-read", _set_front_page_title)
     app.connect("source-read", _omit_from_page)
@@ -99,17 +99,11 @@ def _blank_out(pattern: re.Pattern[str], source: str) -> str:
     return pattern.sub(lambda match: "\n" * match[0].count("\n"), source)
 
 
-def _validate_guidance(app: Sphinx, config: Config) -> None:
-    for name in ("book_outlines", "book_approaches"):
-        if not isinstance(config[name], bool):
-            raise ConfigError(
-                f"{name} in _config.yml is {config[name]!r}, but must be true or false, "
-                "without quotes."
-            )
-    if config.book_mode not in MODES:
-        raise ConfigError(
-            f"book_mode in _config.yml is {config.book_mode!r}, but must be {' or '.join(MODES)}."
-        )
+def _guidance(config: Config) -> Guidance:
+    try:
+        return edition_guidance({setting.name: setting.value for setting in config})
+    except StubsError as error:
+        raise ConfigError(str(error)) from None
 
 
 def _published(source: str, config: Config) -> str:
@@ -126,7 +120,7 @@ def _omit_from_page(app: Sphinx, name: str, source: list[str]) -> None:
 def _edit_copies(app: Sphinx, error: Exception | None) -> None:
     """Edit the downloadable page sources and notebooks, which Sphinx copies directly from the disk."""
     config = app.config
-    guidance = Guidance(config.book_outlines, config.book_approaches, config.book_mode)
+    guidance = _guidance(config)
     if guidance == Guidance():
         return
     rewrite_in(Path(app.outdir, "_downloads"), guidance.apply)

@@ -86,6 +86,11 @@ def read_edition(project: Path) -> Guidance:
     from autograder.course.stubs.myst import load_yaml  # students don't install PyYAML
 
     config = (load_yaml(file.read_text(encoding="utf-8")).get("sphinx") or {}).get("config") or {}
+    return edition_guidance(config)
+
+
+def edition_guidance(config: Mapping[str, Any]) -> Guidance:
+    """Return the guidance in the Sphinx settings of `_config.yml`, or raise `StubsError`."""
     values = {}
     for name, default in msgspec.structs.asdict(Guidance()).items():
         values[name] = value = config.get(f"book_{name}", default)
