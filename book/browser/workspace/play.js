@@ -20,7 +20,8 @@ const waiting = element("p", "play-waiting", "Your game starts as soon as Python
 let loaded;
 /** @type {Record<string, string> | undefined} The code on the stage. Moves run on it until newer code replaces it. */
 let files;
-let latest = 0; // numbers the requests for a replay; a pause or a later request cancels one that still waits
+/** The replay that is waiting for Python or for the reader to stop typing. At most one may wait. */
+let request = new AbortController();
 
 export const isPlaying = () => document.body.dataset.pane === "play";
 export const isStub = () => lab.labFiles.every((/** @type {string} */ file) => loadFile(file) === undefined);
@@ -67,8 +68,15 @@ function createHost() {
 // The stored game is read as late as possible, because another tab may still change it.
 const loadPlayer = () => (loaded ??= new Player(pane, createHost(), loadGame()));
 
+/** Cancel the replay that is waiting, and return the signal for the next one. */
+function newRequest() {
+  request.abort();
+  request = new AbortController();
+  return request.signal;
+}
+
 async function pause() {
-  latest++;
+  newRequest();
   await loaded?.pause();
 }
 
@@ -92,27 +100,36 @@ async function waitForPython() {
  * `startsOver` runs from its beginning, with the lab's first challenge or its example if it has no moves.
  */
 export async function replay({ isTyping = false, startsOver = false } = {}) {
-  const request = ++latest, player = loadPlayer();
-  await (isStub() || waitForPython()); // always later, so that of two requests in a row only the second runs
-  const code = allFiles(), isUsable = !isTyping || isStub() || (request === latest && await parses(code));
-  if (request !== latest) return;
+  const signal = newRequest();
+  const player = loadPlayer();
+  // A stub needs no Python, but still waits for a moment, so that of two requests in a row only the second runs.
+  await (isStub() ? Promise.resolve() : waitForPython());
+  if (signal.aborted) return;
+  const code = allFiles();
+  const isUsable = !isTyping || isStub() || await parses(code);
+  if (signal.aborted) return;
   pane.ariaBusy = "false";
   if (!isUsable) return setStatus("The game shows your earlier code until the new code parses.");
   waiting.remove();
   files = code;
+  if (!startsOver) return player.refresh();
   // A challenge finds its own moves, whereas Raft's example assumes our solution's leaders.
   const [challenge = ""] = Object.keys(lab.play.recordings).filter(Boolean);
-  await (startsOver ? player.startOver(lab.play.example, challenge) : player.refresh());
-  if (startsOver && request === latest) player.run();
+  await player.startOver(lab.play.example, challenge);
+  if (!signal.aborted) player.run();
 }
 
 function followEdits() {
   let code = JSON.stringify(allFiles());
   onChange(() => {
-    if (code === (code = JSON.stringify(allFiles()))) return;
+    const edited = JSON.stringify(allFiles());
+    if (edited === code) return;
+    code = edited;
     interruptGame();
-    const request = latest;
-    setTimeout(() => request === latest && isPlaying() && replay({ isTyping: true }), TYPING_MS);
+    const signal = newRequest();
+    setTimeout(() => {
+      if (!signal.aborted && isPlaying()) replay({ isTyping: true });
+    }, TYPING_MS);
   });
 }
 
