@@ -19,7 +19,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from autograder.cluster.runner.runs import Test
+    from autograder.cluster.runner.variants import Test
     from autograder.explorer.report import Exploration
     from autograder.explorer.scenario import Scenario
 

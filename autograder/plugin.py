@@ -32,7 +32,7 @@ from autograder.base.version import current_version
 from autograder.cluster.hosts.machine import trouble_behind
 from autograder.cluster.network_profile import describe_quiet_seed
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
-from autograder.cluster.runner.runs import CLOCKS
+from autograder.cluster.runner.settings import CLOCKS
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.grading.cluster_fixture import cluster as cluster
 from autograder.grading.cluster_fixture import coroutine_of, is_cluster_test

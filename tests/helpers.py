@@ -13,7 +13,10 @@ from unittest.mock import patch
 from autograder.base.catalog import GIVEN
 from autograder.cluster.hosts.zygote import Zygotes
 from autograder.cluster.network_profile import NetworkProfile, seed_for_run
-from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
+from autograder.cluster.runner.variants import Test
 
 STARTUP = Path(__file__).with_name("startup")
 

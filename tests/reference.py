@@ -24,8 +24,10 @@ from autograder.base.catalog import own_files
 from autograder.base.verdict import Verdict
 from autograder.cluster.network import Network
 from autograder.cluster.runner.decorators import fallback_of
-from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
-from autograder.cluster.runner.variants import variants_of
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
+from autograder.cluster.runner.variants import Test, variants_of
 from autograder.grading.suite_session import suite_session, worker_cpu
 from autograder.suites.seeds import LONG
 from autograder.suites.support.marks import needs_processes

@@ -19,7 +19,7 @@ from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.member import Member
 from autograder.cluster.rules import duplicate, reorder_replies, unreliable
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from labs.node import Unavailable
 from tests.helpers import run_on, runner
 

@@ -10,7 +10,7 @@ import pytest
 from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.cluster import disk, simulation, state_log, transcript
 from autograder.cluster.hosts import quotas, watchdog
-from autograder.cluster.runner import runs, task_report
+from autograder.cluster.runner import settings, task_report
 from autograder.course.distribution import export
 from autograder.course.settings import grading_config
 from autograder.grading import node_states
@@ -48,10 +48,10 @@ ENFORCED = {
     "Size of one message": control.FRAME_LIMIT,
     "Nested function calls": PYTHON_RECURSION_LIMIT,
     "Characters printed": limits.OUTPUT,
-    "Virtual time": runs.TIME_LIMIT,
-    "Real time, with": runs.WALL_LIMIT,
+    "Virtual time": settings.TIME_LIMIT,
+    "Real time, with": settings.WALL_LIMIT,
     "Real time for a node to start": simulation.START_LIMIT,
-    "Events": runs.EVENT_LIMIT,
+    "Events": settings.EVENT_LIMIT,
     "Data that nodes send": quotas.MAX_REPORT_BYTES,
     "Total size of the files": quotas.MAX_STORED_BYTES,
     "Number of files": quotas.MAX_FILES,

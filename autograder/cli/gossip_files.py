@@ -131,8 +131,8 @@ def draw_failure(folder: Path, result: Mapping[str, Any], trial: Trial) -> Path 
         operations=list(trial.cluster.history),
         evidence=trial.evidence,
         names=readable_names(trial.cluster.trace.names),
-        cycle=trial.judgement.finding.cycle if not trial.outcome.evidence else (),
-        failure=trial.outcome.failure,
+        cycle=trial.judgement.finding.cycle if not trial.ending.evidence else (),
+        failure=trial.ending.failure,
         errors=trial.cluster.trace.errors,
     )
     folder.mkdir(parents=True, exist_ok=True)

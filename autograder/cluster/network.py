@@ -21,7 +21,7 @@ from labs.node.messages import DECODE_ERRORS, Header
 _MIN_DELAY, MAX_DELAY = 50, 500  # the latency of a healthy link, in microseconds
 
 
-class Body(Header):
+class WireHeader(Header):
     """The common fields of a message body. Third-party servers may omit `type` among themselves."""
 
     type: str = ""
@@ -32,7 +32,7 @@ class WireMessage(msgspec.Struct):
 
     src: str
     dest: str
-    body: Body
+    body: WireHeader
 
 
 decode_wire = msgspec.json.Decoder(WireMessage).decode

@@ -9,8 +9,8 @@ from pathlib import Path
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, block, escaped, line
 from autograder.base.verdict import Verdict
 from autograder.base.wording import counted, join_names
+from autograder.cluster.runner.ending import INTERNAL_ERROR
 from autograder.cluster.runner.excerpt import PYTEST_HINT
-from autograder.cluster.runner.judgment import INTERNAL_ERROR
 from autograder.explorer.injector import MAX_POINTS
 from autograder.explorer.scenario import Scenario
 from autograder.explorer.schedule import DUPLICATE, Schedule

@@ -6,7 +6,7 @@ import inspect
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
 
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.explorer.schedule import DELAY, DROP, KINDS
 
 

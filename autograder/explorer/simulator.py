@@ -20,8 +20,9 @@ from autograder.base.catalog import GIVEN, own_files
 from autograder.base.verdict import Verdict
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import VirtualEngine
-from autograder.cluster.runner.judgment import INTERNAL_ERROR, Judgment, judge
-from autograder.cluster.runner.runs import TIME_LIMIT, Outcome
+from autograder.cluster.runner.ending import INTERNAL_ERROR, Ending, judge
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.settings import TIME_LIMIT
 from autograder.cluster.transcript import Transcript
 from autograder.explorer.host import ReusableHost
 from autograder.explorer.injector import LOWEST, ChoicePoint, Chooser, Injector
@@ -153,20 +154,20 @@ class Simulator:
             cluster.transcript = Transcript(cluster.trace, cluster.history)
         try:
             self._cluster = cluster
-            judgment = judge(cluster, self._run_scenario)
+            ending = judge(cluster, self._run_scenario)
         except Stuck as stuck:
-            judgment = Judgment(Verdict.FAIL, self._describe(stuck), infinite_loop=True)
+            ending = Ending(Verdict.FAIL, self._describe(stuck), infinite_loop=True)
         except KeyboardInterrupt:
             raise
         except BaseException:  # `judge` leaves some to pytest, such as a failed `pytest.raises`
-            judgment = Judgment(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
+            ending = Ending(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
         finally:
             self._cluster = None
             cluster.close()
         outcome = Outcome(
-            seed, judgment.verdict, judgment.seen, engine.events, cluster.now, 0.0, cluster.trace,
-            cluster.history, judgment.evidence, judgment.cycle, judgment.place,
-            infinite_loop=judgment.infinite_loop, warning=judgment.warning, failure=judgment.failure,
+            seed, ending.verdict, ending.seen, engine.events, cluster.now, 0.0, cluster.trace,
+            cluster.history, ending.evidence, ending.cycle, ending.place,
+            infinite_loop=ending.infinite_loop, warning=ending.warning, failure=ending.failure,
             transcripts=() if cluster.transcript is None else (cluster.transcript,),
         )  # fmt: skip
         schedule = Schedule()

@@ -10,7 +10,7 @@ from typing import cast
 
 import pytest
 
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 
 _PROPERTY = "advice"
 

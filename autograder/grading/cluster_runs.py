@@ -37,10 +37,11 @@ from autograder.cluster.runner.decorators import (
     points_of,
 )
 from autograder.cluster.runner.discovery import source_of
+from autograder.cluster.runner.outcome import Outcome, shortest_failure
 from autograder.cluster.runner.recording import with_states
-from autograder.cluster.runner.runs import Outcome, Test, seeds_for, shortest_failure
+from autograder.cluster.runner.runs import seeds_for
 from autograder.cluster.runner.secret import secret_of_lab
-from autograder.cluster.runner.variants import variants_of
+from autograder.cluster.runner.variants import Test, variants_of
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
 from autograder.grading.advice import attach_advice

@@ -14,8 +14,10 @@ from typing import Any
 import pytest
 
 from autograder.cluster.replay_plan import Plan
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.recording import with_states
-from autograder.cluster.runner.runs import Outcome, Runner, Test
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.variants import Test
 from autograder.cluster.states import States
 from autograder.report.states.moments import NoSuchMoment
 from autograder.report.states.text import describe_step

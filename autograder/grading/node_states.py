@@ -11,8 +11,11 @@ import pytest
 
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.replay_plan import Plan
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.recording import with_states
-from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import CLOCKS
+from autograder.cluster.runner.variants import Test
 from autograder.cluster.states import States
 from autograder.grading.explaining import CHOSEN, can_defer, explains_every_problem
 from autograder.grading.instructor_tests import lab_name

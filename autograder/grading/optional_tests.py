@@ -19,7 +19,7 @@ from autograder.cluster.runner.decorators import (
     WITHOUT_FALLBACK,
     is_optional,
 )
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.grading.options import lab_options
 from autograder.report.wrapping import format_fields, wrap, wrap_fields
 

@@ -20,8 +20,8 @@ import pytest
 from autograder.base.catalog import GIVEN, LABS, own_files
 from autograder.cluster import Cluster
 from autograder.cluster.errors import NodeFault, Unfinished, Unsupported
-from autograder.cluster.runner.judgment import failure_message
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.ending import failure_message
+from autograder.cluster.runner.variants import Test
 from autograder.cluster.runner.violation import attach_record, record_of
 from autograder.grading.locations import is_own
 from labs.node.errors import NodeError

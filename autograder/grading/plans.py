@@ -9,7 +9,10 @@ import pytest
 from autograder.base.verdict import Verdict
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan, parse_plan
-from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import CLOCKS
+from autograder.cluster.runner.variants import Test
 from autograder.grading.optional_tests import reports_with
 from autograder.report.wrapping import wrap
 

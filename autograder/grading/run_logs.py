@@ -13,7 +13,7 @@ import pytest
 
 from autograder.base.shell import display_path
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.grading.instructor_tests import lab_name
 from autograder.grading.options import lab_options
 

@@ -15,8 +15,10 @@ from autograder.base.shell import quote, quote_path, quote_test, relative_path
 from autograder.base.verdict import Verdict
 from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.cluster.replay_plan import Plan
-from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, disturbed
+from autograder.cluster.runner.outcome import Outcome, disturbed
+from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.secret import course_secret
+from autograder.cluster.runner.settings import CLOCKS, Settings
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.grading.instructor_tests import InstructorModule, lab_name

@@ -22,7 +22,7 @@ from autograder.cluster.runner.decorators import (
     original_name,
     points_of,
 )
-from autograder.cluster.runner.discovery import Test, functions_in, module_of
+from autograder.cluster.runner.discovery import TestFunction, functions_in, module_of
 from autograder.grading import instructor_tests
 from autograder.grading.findings import charge_findings
 
@@ -35,7 +35,7 @@ class ListedTest(NamedTuple):
     name: str
     points: int
     promise: str
-    function: Test
+    function: TestFunction
 
     @property
     def counts(self) -> bool:
@@ -131,7 +131,7 @@ def tests_in(module: ModuleType, optional: bool = False) -> Iterator[ListedTest]
         yield ListedTest(name, points_of(function), promise, function)
 
 
-def enforced_rules(test: Test, lab: str) -> tuple[str, ...]:
+def enforced_rules(test: TestFunction, lab: str) -> tuple[str, ...]:
     """Return the keys of the rules that a test enforces."""
     rules = LABS[lab].rules if citations_of(test) and lab in LABS and LABS[lab].has_suite else []
     return tuple(rule.key for rule in rules if declares(test, rule))

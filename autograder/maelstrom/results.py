@@ -36,9 +36,9 @@ def build_results(trial: Trial) -> dict[str, Any]:
     available = _unless_overloaded(_check_availability(trial, operations), trial)
     figures = trial.judgement.figures
     workload = _workload_verdict(trial)
-    outcome = _to_validity(trial.outcome.verdict, trial.outcome.seen)
+    ending = _to_validity(trial.ending.verdict, trial.ending.seen)
     verdicts = [
-        _unless_overloaded(outcome, trial) if trial.timed_out else outcome,
+        _unless_overloaded(ending, trial) if trial.timed_out else ending,
         workload,
         available,
         _unless_overloaded(_check_any_succeeded(trial, operations), trial),
@@ -67,7 +67,7 @@ def _workload_verdict(trial: Trial) -> Validity:
     verdict = _to_validity(finding.verdict, finding.sentence)
     if run is None or not trial.only_final_reads:
         return verdict
-    if trial.interrupted or trial.outcome.verdict is Verdict.UNKNOWN:  # a final read may be cut off
+    if trial.interrupted or trial.ending.verdict is Verdict.UNKNOWN:  # a final read may be cut off
         return _UNKNOWN, _INTERRUPTED
     calm = run.load.calm
     valid, sentence = _unless_overloaded(verdict, trial, since=run.quiet / 1e6 - calm / 2)
@@ -95,7 +95,7 @@ def _warnings(trial: Trial) -> Iterator[str]:
     yield from trial.config.warnings
     if trial.run is not None:
         yield from trial.run.validator.warnings.values()
-        finished = trial.outcome.verdict is Verdict.PASS and not trial.interrupted
+        finished = trial.ending.verdict is Verdict.PASS and not trial.interrupted
         if finished and (rate := shortfall(trial.run)):
             yield rate
 
@@ -154,7 +154,7 @@ def _check_availability(trial: Trial, operations: list[Operation]) -> Validity:
     required, fraction = trial.config.availability, _ok_fraction(operations)
     if required is None or fraction is None or fraction >= required:
         return _VALID
-    if trial.interrupted or trial.outcome.verdict is Verdict.UNKNOWN:
+    if trial.interrupted or trial.ending.verdict is Verdict.UNKNOWN:
         return _UNKNOWN, _INTERRUPTED
     failed = next(op for op in operations if completion_type(op) != "ok")
     request = f"{failed.client}'s {failed} (sent at {failed.invoked / 1e6:.3f} s)"
@@ -169,7 +169,7 @@ def _check_any_succeeded(trial: Trial, operations: list[Operation]) -> Validity:
 
     The verdict is unknown instead if injected faults or keys that were never written explain that.
     """
-    cut_short = trial.interrupted or trial.outcome.verdict is Verdict.UNKNOWN
+    cut_short = trial.interrupted or trial.ending.verdict is Verdict.UNKNOWN
     if not operations or _ok_fraction(operations) or cut_short:
         return _VALID
     if all(op.error == KeyDoesNotExist.code and op.name in _NEED_EXISTING_KEY for op in operations):

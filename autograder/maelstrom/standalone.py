@@ -15,13 +15,14 @@ from autograder.cluster import Cluster
 from autograder.cluster.errors import HarnessFault, NodeFault, Unfinished, Unsupported
 from autograder.cluster.hosts.command import CannotStart, InitTimeout, OutputLimit
 from autograder.cluster.runner.cpu_affinity import CpuReservation
-from autograder.cluster.runner.judgment import (
+from autograder.cluster.runner.ending import (
     INTERNAL_ERROR,
-    Judgment,
+    Ending,
     failure_message,
     with_output,
 )
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.cluster.sandbox import scratch_directory
 from autograder.maelstrom.driver import Run, run_load, set_up
 from autograder.maelstrom.nemesis import FAULTS
@@ -29,8 +30,8 @@ from autograder.maelstrom.options import WITHOUT_FINAL_READS, RunConfig
 from autograder.maelstrom.overload import Monitor
 from labs.node.errors import CallTimeout, NodeError
 
-# seconds for node startup and for late operations
-_STARTUP_ALLOWANCE, _COMPLETION_ALLOWANCE = (60.0, 120.0)
+_STARTUP_ALLOWANCE = 60.0  # seconds for the nodes to start
+_COMPLETION_ALLOWANCE = 120.0  # seconds for late operations
 _MAX_EVENTS = 1 << 40  # effectively unlimited, because the time limit bounds a run
 NEVER = 1 << 62  # as the end of the recovery time, it means that no read is a final read
 STARVED = 2.5  # seconds without a processor that excuse a slow start
@@ -40,23 +41,32 @@ Watch = Callable[[Cluster], None]
 
 @dataclass
 class Trial:
-    """The record of one run of a workload. `run` is None if the nodes did not start."""
+    """The record of one run of a workload.
+
+    Attributes:
+        ending: Whether the nodes ran to the end, and otherwise what stopped them.
+        judgement: The checker's result on the history.
+        run: The workload's state, or None if the nodes did not start.
+        timed_out: Whether `ending` is a missed deadline.
+        only_final_reads: Whether the checker failed only because of the final reads.
+        monitor: The monitor of overload, in real time only.
+    """
 
     config: RunConfig
-    outcome: Judgment
+    ending: Ending
     judgement: Judgement = field(default_factory=lambda: Judgement(Finding(Verdict.PASS)))
     run: Run | None = None
     cluster: Cluster | None = None
     sandbox: str = ""
     interrupted: bool = False
-    timed_out: bool = False  # `outcome` is a missed deadline
-    only_final_reads: bool = False  # the checker failed only because of the final reads
-    monitor: Monitor | None = None  # only in real time
+    timed_out: bool = False
+    only_final_reads: bool = False
+    monitor: Monitor | None = None
 
     @property
     def evidence(self) -> tuple[Operation, ...]:
         """The operations that demonstrate the violation."""
-        return self.outcome.evidence or self.judgement.finding.evidence
+        return self.ending.evidence or self.judgement.finding.evidence
 
 
 def _runner_settings(config: RunConfig) -> Settings:
@@ -67,19 +77,19 @@ def _runner_settings(config: RunConfig) -> Settings:
     )
 
 
-def run_workload(order: RunConfig, watch: Watch | None = None) -> Trial:
+def run_workload(config: RunConfig, watch: Watch | None = None) -> Trial:
     """Run a workload until it ends or Ctrl-C is pressed.
 
     `watch` is called with the cluster every 0.1 s of cluster time, and once more at the end.
     """
-    trial = Trial(order, Judgment(Verdict.PASS))
+    trial = Trial(config, Ending(Verdict.PASS))
     cpu = CpuReservation()
-    runner = Runner(_runner_settings(order), cpu.number)
+    runner = Runner(_runner_settings(config), cpu.number)
     try:
         with scratch_directory(runner.folder()) as directory:
-            cluster = trial.cluster = runner.cluster(order.seed, directory)
+            cluster = trial.cluster = runner.cluster(config.seed, directory)
             try:
-                trial.outcome = _run_to_end(trial, cluster, watch)
+                trial.ending = _run_to_end(trial, cluster, watch)
             except KeyboardInterrupt:
                 trial.interrupted = True
             finally:
@@ -95,31 +105,31 @@ def run_workload(order: RunConfig, watch: Watch | None = None) -> Trial:
     return trial
 
 
-def _run_to_end(trial: Trial, cluster: Cluster, watch: Watch | None) -> Judgment:
+def _run_to_end(trial: Trial, cluster: Cluster, watch: Watch | None) -> Ending:
     """Run the workload. An exception counts against the program only if the program caused it."""
     try:
         cluster.run(_run_test(trial, cluster, watch))
     except Unsupported:
         raise
     except CannotStart as error:
-        return Judgment(Verdict.UNKNOWN, str(error))
+        return Ending(Verdict.UNKNOWN, str(error))
     except (NodeFault, Unfinished, NodeError) as error:
         message = failure_message(error)
         if isinstance(error, OutputLimit) or (trial.run and trial.run.validator.exhausted):
-            return Judgment(Verdict.UNKNOWN, f"{message}: lower --rate or --time-limit")
+            return Ending(Verdict.UNKNOWN, f"{message}: lower --rate or --time-limit")
         if isinstance(error, InitTimeout) and error.starved >= STARVED:
             waited = f"it waited {error.starved:.1f} s for a processor"
-            return Judgment(
+            return Ending(
                 Verdict.UNKNOWN, f"{error.node} did not answer init in time, but {waited}"
             )
         trial.timed_out = isinstance(error, InitTimeout | Unfinished | CallTimeout)
         if isinstance(error, NodeFault):
             message = f"{error}\n{error.traceback}".rstrip()
         hint = "read node-logs/ in the directory of --out"
-        return Judgment(Verdict.FAIL, with_output(cluster, message, hint))
+        return Ending(Verdict.FAIL, with_output(cluster, message, hint))
     except Exception:
-        return Judgment(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
-    return Judgment(Verdict.PASS)
+        return Ending(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
+    return Ending(Verdict.PASS)
 
 
 async def _run_test(trial: Trial, cluster: Cluster, watch: Watch | None) -> None:
@@ -153,19 +163,26 @@ def _check_history(trial: Trial, run: Run) -> Judgement:
     if run.quiet == 0:  # the run ended before the final reads
         run.quiet = run.cluster.engine.now + 1
     try:
-        judgement = run.judge()
-        if (
-            judgement.finding.verdict is Verdict.FAIL
-            and trial.config.workload not in WITHOUT_FINAL_READS
-        ):
-            safety = run.workload.judge(run.cluster.history, NEVER).finding
-            if safety.verdict is Verdict.FAIL:
-                return judgement._replace(finding=safety)
-            trial.only_final_reads = True
-        return judgement
+        return _prefer_safety(trial, run, run.judge())
     except Exception as error:
-        if trial.outcome.verdict is Verdict.FAIL or trial.interrupted:
+        if trial.ending.verdict is Verdict.FAIL or trial.interrupted:
             return Judgement(Finding(Verdict.PASS))
         raise HarnessFault(
             f"the {trial.config.workload} history could not be checked: {error!r}"
         ) from None
+
+
+def _prefer_safety(trial: Trial, run: Run, judgement: Judgement) -> Judgement:
+    """Check a failed history again without its final reads, and report what still fails.
+
+    For example, a counter whose last read is stale may only need more time to converge. One that
+    returned a sum that never existed is wrong, however long it runs.
+    """
+    has_final_reads = trial.config.workload not in WITHOUT_FINAL_READS
+    if judgement.finding.verdict is not Verdict.FAIL or not has_final_reads:
+        return judgement
+    safety = run.workload.judge(run.cluster.history, NEVER).finding
+    if safety.verdict is Verdict.FAIL:
+        return judgement._replace(finding=safety)
+    trial.only_final_reads = True
+    return judgement

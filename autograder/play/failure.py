@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from autograder.base.failure import Failure, Kind
 from autograder.base.verdict import TestVerdict
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.play.recording import Stop
 from autograder.report.code_text import format_excerpt
 from autograder.report.failure_text import split_fields

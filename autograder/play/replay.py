@@ -15,8 +15,10 @@ from msgspec.structs import replace
 from autograder.base.catalog import GIVEN, LABS, SUITES
 from autograder.base.verdict import Verdict
 from autograder.cluster.cluster import Cluster
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.recording import with_states
-from autograder.cluster.runner.runs import Outcome, Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.cluster.state_log import StateLog
 from autograder.play.failure import stop_of
 from autograder.play.game import LATENCY, TIME_MOVES, Game

@@ -8,7 +8,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from autograder.base.verdict import LabVerdict, TestVerdict
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
 from autograder.report.page import MAX_EMBEDDED_EVENTS, tests_to_illustrate, with_details

@@ -27,7 +27,7 @@ from autograder.cluster.runner.decorators import (
 )
 from autograder.cluster.runner.discovery import suite_of
 from autograder.cluster.runner.final_checks import verify_at_end
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.variants import GAPS, cases, pairwise, variants
 from autograder.cluster.runner.violation import Requirement, Violation, assert_linearizable
 from autograder.cluster.scripted_peer import ScriptedPeer

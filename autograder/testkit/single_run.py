@@ -4,8 +4,11 @@ from pathlib import Path
 
 from autograder.base.catalog import GIVEN
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.recording import with_states
-from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, Test
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import CLOCKS, Settings
+from autograder.cluster.runner.variants import Test
 
 
 def run_test(

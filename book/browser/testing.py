@@ -25,8 +25,11 @@ from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import parse_plan
 from autograder.cluster.runner.discovery import locate_test, suite_of
 from autograder.cluster.runner.message_parts import parts_of
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.recording import DIFFERS
-from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
+from autograder.cluster.runner.variants import Test
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.grading.advice import advice_of
 from autograder.grading.node_states import NOT_RECORDED

@@ -9,7 +9,9 @@ from pathlib import Path
 from autograder.base.catalog import GIVEN
 from autograder.base.verdict import Verdict
 from autograder.cluster.errors import Unsupported
-from autograder.cluster.runner.runs import Runner, Settings, Test
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
+from autograder.cluster.runner.variants import Test
 from book.figures.runs import PROGRAMS
 
 INFRASTRUCTURES = {  # label -> (host, clock)

@@ -27,7 +27,7 @@ from autograder.cluster import rules
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.rules import LOST, PASS, Rule, described
 from autograder.cluster.runner.cpu_affinity import default_jobs
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.cluster.trace import Message
 from autograder.grading.notebook import check_run, live_checks
 from autograder.grading.notebook.display import Failure, ResultsTable, Screen, create_screen

@@ -11,7 +11,7 @@ import msgspec
 
 from autograder.base.failure import Failure, Kind
 from autograder.cluster.runner.message_parts import parts_of
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.report.diagram import Diagram, Scene, draw
 from autograder.report.events.lanes import readable_names
 from autograder.report.page import MAX_EMBEDDED_EVENTS

@@ -52,7 +52,7 @@ class Connection:
         self._http.close()
 
 
-class Group:
+class EtcdStore:
     """See `clients.Store`."""
 
     def __init__(self, processes: Sequence[subprocess.Popen[bytes]], ports: Sequence[int]) -> None:
@@ -82,7 +82,7 @@ class Group:
 
 
 @contextmanager
-def etcd(parent: Path | None = None, route: Callable[[int], int] = int) -> Iterator[Group]:
+def etcd(parent: Path | None = None, route: Callable[[int], int] = int) -> Iterator[EtcdStore]:
     """Start the cluster, and kill its servers on exit.
 
     Args:
@@ -112,7 +112,7 @@ def etcd(parent: Path | None = None, route: Callable[[int], int] = int) -> Itera
             stack.callback(process.kill)
             processes.append(process)
         _wait_for_leader(ports[0])
-        yield Group(processes, ports)
+        yield EtcdStore(processes, ports)
 
 
 def _wait_for_leader(port: int) -> None:

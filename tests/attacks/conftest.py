@@ -10,7 +10,8 @@ import pytest
 from autograder.base.catalog import GIVEN
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.hosts import quotas, watchdog
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.cluster.sandbox import SANDBOX_LEVELS
 from tests.attacks.readable_python import use_readable_python
 from tests.attacks.targets import Targets, create_targets

@@ -12,7 +12,9 @@ import pytest
 
 from autograder.base.verdict import Verdict
 from autograder.cluster.hosts import watchdog
-from autograder.cluster.runner.runs import Outcome, Runner, Test
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.variants import Test
 from autograder.testing import suite_of
 from tests.attacks.__main__ import table
 from tests.attacks.attacks import (

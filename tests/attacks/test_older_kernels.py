@@ -14,7 +14,8 @@ import pytest
 
 from autograder.base.catalog import GIVEN
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.cluster.sandbox import SANDBOX_LEVELS, levels
 from autograder.testing import suite_of
 from labs.node.hosts.confinement import landlock_version

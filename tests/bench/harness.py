@@ -15,7 +15,8 @@ import psutil
 from autograder.base.catalog import GIVEN
 from autograder.cluster import Cluster
 from autograder.cluster.hosts.base import Host, NodeHandle, ReportHandler
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from labs.node.disk import Perform
 from labs.node.hosts.control import Report, Start
 

@@ -18,7 +18,8 @@ from grpc import aio
 from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.services.kv.client import GrpcCaller, open_channel
 from autograder.services.kv.server import IsolatedHost
 from autograder.services.kv.solution import BACKENDS, Solution

@@ -58,7 +58,7 @@ def run(program: Path) -> Measurement:
     trial = run_workload(config)
     cpu = time.process_time() - began
     if trial.run is None:
-        raise RuntimeError(trial.outcome.seen)
+        raise RuntimeError(trial.ending.seen)
     completed = [op for op in trial.run.operations if op.returned is not None]
     latencies = sorted((op.returned or 0) - op.invoked for op in completed)
     return Measurement(

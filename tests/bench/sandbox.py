@@ -11,7 +11,8 @@ from statistics import median
 from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.cluster import Cluster
 from autograder.cluster.errors import HarnessFault
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.testing import suite_of
 from tests.bench.harness import ROOT, MeteredHost, cores, first_core, pin
 from tests.bench.results import Row, at_most

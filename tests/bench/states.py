@@ -13,7 +13,9 @@ from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.recording import with_states
-from autograder.cluster.runner.runs import Runner, Settings, Test
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
+from autograder.cluster.runner.variants import Test
 from autograder.report.diagram import Scene, draw
 from autograder.report.logs.page import log_page
 from autograder.report.logs.text import build_log

@@ -4,7 +4,7 @@ import pytest
 
 from autograder.cluster.runner.audits import audit
 from autograder.cluster.runner.final_checks import verify_at_end
-from autograder.cluster.runner.runs import shortest_failure
+from autograder.cluster.runner.outcome import shortest_failure
 from autograder.suites.mapreduce import requirements as req
 from autograder.testing import (
     Kind,

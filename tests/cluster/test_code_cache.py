@@ -12,7 +12,8 @@ import pytest
 
 from autograder.base.catalog import GIVEN
 from autograder.cluster import Cluster
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from labs.node.hosts import load
 from tests.helpers import BorrowingRunner, runner, write_root
 

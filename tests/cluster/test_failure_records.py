@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from autograder.cluster.runner import runs
+from autograder.cluster.runner.outcome import shortest_failure
 from autograder.testing import First, Kind, Requirement, Rule, Verdict, cases, is_request, within
 from tests.helpers import run_on, runner, write_root
 
@@ -241,4 +241,4 @@ def test_a_slow_machine_does_not_hide_an_unsafe_seed(tmp_path, monkeypatch):
 
     monkeypatch.setattr(runs, "_SLOW_FAILURE", 0.0)
     with runner(tmp_path, "inline") as active:
-        assert runs.shortest_failure(active.run(test, [1, 2, 3])).seed == 2
+        assert shortest_failure(active.run(test, [1, 2, 3])).seed == 2

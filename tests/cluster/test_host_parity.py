@@ -11,7 +11,7 @@ from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.rules import unreliable
-from autograder.cluster.runner.runs import CLOCKS
+from autograder.cluster.runner.settings import CLOCKS
 from labs.node import CallTimeout, KeyDoesNotExist, NotSupported
 from tests.helpers import run_on, runner, write_root
 

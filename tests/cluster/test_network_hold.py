@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from autograder.cluster import Cluster
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from tests.helpers import run_on, write_root
 
 ECHO = """

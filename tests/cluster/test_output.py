@@ -15,7 +15,9 @@ from autograder.base.catalog import GIVEN
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.hosts import watchdog
-from autograder.cluster.runner.runs import CLOCKS, Outcome, Settings, Test
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.settings import CLOCKS, Settings
+from autograder.cluster.runner.variants import Test
 from autograder.report.logs.rows import all_rows, printed_rows
 from labs.node.hosts import limits, output
 from labs.node.hosts.output import LineStream

@@ -16,7 +16,8 @@ from autograder.cluster import Cluster
 from autograder.cluster.crash_points import DIE, GO
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.hosts import inline
-from autograder.cluster.runner.runs import Outcome, Test
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.variants import Test
 from labs.node import Disk
 from tests.helpers import run_on, write_root
 

@@ -14,8 +14,9 @@ from autograder.base.sanitize import MAX_EVIDENCE
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner import task_report
-from autograder.cluster.runner.runs import Outcome, Test
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.task_report import FAILED_HEADING, WAITING_HEADING
+from autograder.cluster.runner.variants import Test
 from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.report.render.html import render_failure
 from book import figures

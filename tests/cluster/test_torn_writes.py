@@ -9,7 +9,8 @@ import pytest
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.crash_points import GO, CrashDecision, FileAccess, tear
-from autograder.cluster.runner.runs import Outcome, Runner
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner
 from autograder.cluster.trace import Reason
 from tests.helpers import runner, write_root
 

@@ -23,8 +23,10 @@ from _pytest._io import TerminalWriter
 from autograder.base.catalog import REPOSITORY
 from autograder.base.failure import Failure, Kind, Rule
 from autograder.base.verdict import Verdict
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.pool import RunnerPool
-from autograder.cluster.runner.runs import Outcome, Settings, seeds_for
+from autograder.cluster.runner.runs import seeds_for
+from autograder.cluster.runner.settings import Settings
 from autograder.grading.sweep.progress import Progress
 from autograder.grading.sweep.summary import MAX_GROUPS, SweptTest, summary_lines
 from autograder.grading.sweep.tally import Tally

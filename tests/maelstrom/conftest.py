@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from autograder.cli import gossip_files
-from autograder.cluster.runner.runs import Settings
+from autograder.cluster.runner.settings import Settings
 from autograder.maelstrom import standalone
 from tests.helpers import BorrowingRunner, runner
 

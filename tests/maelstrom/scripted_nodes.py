@@ -12,7 +12,7 @@ import msgspec
 from autograder.cluster import Cluster
 from autograder.cluster.engine import VirtualEngine
 from autograder.cluster.hosts.base import ExitStatus, ReportHandler
-from autograder.cluster.runner.judgment import Judgment, judge
+from autograder.cluster.runner.ending import Ending, judge
 from autograder.maelstrom.driver import drive
 from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.workload import Workload
@@ -76,7 +76,7 @@ class ScriptedHandle:
         pass
 
 
-def run_script(script: Script, workload: Workload | None = None) -> Judgment:
+def run_script(script: Script, workload: Workload | None = None) -> Ending:
     """Run a workload (echo by default) on nodes that follow a script."""
     engine = VirtualEngine(Random(1), 60, 100_000)
     cluster = Cluster(ScriptedHost(script), engine, 1, Path("/"), Path("/"), Path("/"))

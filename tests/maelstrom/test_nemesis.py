@@ -15,7 +15,7 @@ import pytest
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.member import Member
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.cluster.trace import Message
 from autograder.maelstrom.nemesis import FAULTS, Targets, run_nemesis
 from autograder.maelstrom.partitions import PARTITIONS, Links, drop_links, majorities_ring

@@ -19,7 +19,7 @@ from autograder.base.verdict import Verdict
 from autograder.checkers import CasRegister, Operation, check
 from autograder.cluster import Cluster, rules
 from autograder.cluster.client import Client
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.maelstrom import services as module
 from autograder.maelstrom.services import Services, require_value
 from autograder.maelstrom.stores import (

@@ -18,7 +18,7 @@ from autograder.checkers.history import History
 from autograder.checkers.models.cas_store import CasStore
 from autograder.cluster import Cluster
 from autograder.cluster.rules import PASS
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.trace import Message
 from autograder.maelstrom.driver import drive
 from autograder.maelstrom.load_config import Load

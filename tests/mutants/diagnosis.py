@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from autograder.base.failure import Kind
-from autograder.cluster.runner.judgment import DIAGNOSIS_FAILED
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.ending import DIAGNOSIS_FAILED
+from autograder.cluster.runner.outcome import Outcome
 from tests.mutants.mutants import Mutant
 
 

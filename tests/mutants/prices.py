@@ -17,7 +17,8 @@ import msgspec
 
 from autograder.base.catalog import LABS
 from autograder.base.verdict import TestVerdict, Verdict
-from autograder.cluster.runner.runs import Outcome, seeds_for
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import seeds_for
 from autograder.grading.tests import ListedTest, lab_verdict, list_tests, undecided
 from tests import reference_runs
 from tests.mutants.mutants import HERE, SOLUTIONS, Mutant, apply, read

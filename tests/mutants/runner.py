@@ -15,7 +15,10 @@ from autograder.base.catalog import GIVEN
 from autograder.base.verdict import Verdict
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.network_profile import NetworkProfile
-from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test, seeds_for
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner, seeds_for
+from autograder.cluster.runner.settings import Settings
+from autograder.cluster.runner.variants import Test
 from autograder.suites.support.marks import needs_crash_points, needs_processes
 from autograder.testing import suite_of
 from tests.mutants.diagnosis import misdiagnosis

@@ -13,7 +13,8 @@ from pathlib import Path
 
 import click
 
-from autograder.cluster.runner.runs import Outcome, seeds_for
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import seeds_for
 from autograder.testing import suite_of
 from tests.mutants.diagnosis import misdiagnosis
 from tests.mutants.mutants import SOLUTIONS, Mutant, all_mutants, apply

@@ -5,7 +5,8 @@ import inspect
 from contextlib import closing
 from random import Random
 
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.play.picture import Row
 from autograder.play.replay import Question, answer, game_of
 from autograder.testing import GIVEN, Verdict, run_test

@@ -24,7 +24,8 @@ class Traces:
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         from autograder.base.verdict import Verdict
-        from autograder.cluster.runner.runs import Outcome, Test
+        from autograder.cluster.runner.outcome import Outcome
+        from autograder.cluster.runner.variants import Test
         from autograder.plugin import suite_session  # pytest must import this module first
         from tests import reference_runs
 

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from autograder.cluster.runner.runs import Outcome, seeds_for
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import seeds_for
 from autograder.report.diagram import Scene, draw
 from autograder.testing import suite_of
 from tests.helpers import run_on

@@ -10,7 +10,8 @@ import pytest
 
 from autograder.base.catalog import LABS
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.runs import Test, seeds_for
+from autograder.cluster.runner.runs import seeds_for
+from autograder.cluster.runner.variants import Test
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.folding import MAX_OPEN
 from autograder.report.events.lanes import readable_names

@@ -41,7 +41,8 @@ from pathlib import Path
 import msgspec
 
 from autograder.base.catalog import GIVEN, LABS
-from autograder.cluster.runner.runs import Outcome, seeds_for
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import seeds_for
 from autograder.testing import Verdict, suite_of
 from tests.helpers import write_root
 from tests.mutants.diagnosis import misdiagnosis

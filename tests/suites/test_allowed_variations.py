@@ -9,7 +9,7 @@ import pytest
 
 from autograder.base.catalog import LABS, REPOSITORY
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.suites.exactly_once import test_losses as once_losses
 from autograder.suites.exactly_once import test_memory as once_memory
 from autograder.suites.exactly_once import test_sessions as once_sessions

@@ -6,7 +6,8 @@ from pathlib import Path
 
 from autograder.base.catalog import LABS, Lab
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.runs import Test, seeds_for
+from autograder.cluster.runner.runs import seeds_for
+from autograder.cluster.runner.variants import Test
 from tests.mutants.runner import HybridRunner
 from tests.suites.alternatives import DESIGNS, by_design
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.suites.mapreduce.checks.output import WrongOutput, check_values
 from autograder.suites.storage import test_file
 from autograder.testing import suite_of

@@ -11,7 +11,7 @@ import pytest
 from autograder.base.catalog import REPOSITORY
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.suites.replicated.harness.group import CLERK, start_group
 from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
 from autograder.suites.support.groups.fake_raft import FAKE_RAFT, start_server

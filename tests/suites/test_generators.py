@@ -6,7 +6,8 @@ from contextlib import closing
 import pytest
 
 from autograder.cluster.runner.final_checks import verify_at_end
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.report.diagram_input import cause_fields
 from autograder.suites.support.scenarios.pauses import pause_points

@@ -6,7 +6,8 @@ from contextlib import closing
 from pathlib import Path
 
 from autograder.base.catalog import GIVEN
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.suites.gossip import test_broadcast

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.suites.replicated import test_groups
 from autograder.suites.replicated.harness.fakes import FakeGroup
 from autograder.suites.replicated.harness.group import CLERK

@@ -9,7 +9,7 @@ import pytest
 
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.suites.kv.harness import store as kv
 from autograder.suites.lease.harness import holders as lease
 from autograder.suites.lock import harness

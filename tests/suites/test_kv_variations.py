@@ -8,7 +8,7 @@ import pytest
 
 from autograder.base.catalog import REPOSITORY
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.suites.kv import test_doubt, test_losses, test_pace
 from autograder.suites.kv.harness.store import RETRIED, start_clerks
 from autograder.testing import Cluster, First

@@ -11,7 +11,7 @@ import pytest
 from autograder.base.catalog import LABS, REPOSITORY, SUITES
 from autograder.base.verdict import Verdict
 from autograder.cluster.runner.decorators import fallback_of
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.grading.grade import GradingRequest, grade
 from autograder.grading.tests import list_tests
 from autograder.suites.lock import test_own_store as own_store

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.testing import suite_of
 from tests.helpers import run_on
 from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply

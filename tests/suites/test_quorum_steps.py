@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from autograder.base.catalog import LABS, REPOSITORY
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.grading import tests
 from autograder.report.diagram_input import Scene
 from autograder.report.events.timeline import timeline_for

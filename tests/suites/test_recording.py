@@ -17,7 +17,8 @@ import pytest
 from autograder.base.catalog import GIVEN, LABS
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.runner.recording import with_states
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.cluster.runner.variants import variants_of
 from autograder.grading.suite_session import worker_cpu
 from autograder.suites.support.marks import needs_processes

@@ -12,7 +12,7 @@ from autograder.base.catalog import REPOSITORY
 from autograder.base.verdict import Verdict
 from autograder.checkers import VersionedStore
 from autograder.cluster import Cluster
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from autograder.cluster.runner.violation import assert_linearizable
 from autograder.suites.replicated.harness.group import CLERK, start_own, start_workload
 from autograder.suites.replicated.test_groups import (

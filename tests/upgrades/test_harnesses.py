@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.cluster.runner import runs
+from autograder.cluster.runner.variants import Test
 from autograder.testing import Verdict, run_test
 from tests.mutants.mutants import SOLUTIONS, Mutant, Recipe, apply
 from tests.upgrades.released_tests import MISTAKES
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize("test", [*dict.fromkeys(test for test, _, _ in MISTAKES.values())])
-def test_the_reference_is_accepted(test: runs.Test) -> None:
+def test_the_reference_is_accepted(test: Test) -> None:
     outcome = run_test(test, SOLUTIONS, host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen
 

@@ -14,8 +14,8 @@ import msgspec
 from labs.node.hosts.control import CALLS_PER_INCARNATION
 from labs.node.messages import DECODE_ERRORS, decode_envelope, encode_envelope
 
-Body = dict[str, msgspec.Raw]
-_decode_body = msgspec.json.Decoder(Body).decode
+RawFields = dict[str, msgspec.Raw]
+_decode_body = msgspec.json.Decoder(RawFields).decode
 
 
 class _Delivery(msgspec.Struct, kw_only=True):

@@ -12,7 +12,7 @@ from autograder.base.catalog import LABS, Lab
 from autograder.base.shell import display_path
 from autograder.cluster.runner.decorators import is_optional, original_name
 
-Test = Callable[..., Coroutine[Any, Any, None]]
+TestFunction = Callable[..., Coroutine[Any, Any, None]]  # as written, perhaps with pytest fixtures
 
 
 def module_of(lab: Lab, name: str) -> ModuleType:
@@ -20,7 +20,7 @@ def module_of(lab: Lab, name: str) -> ModuleType:
     return lab.module(name)
 
 
-def functions_in(module: ModuleType, optional: bool) -> Iterator[tuple[str, Test]]:
+def functions_in(module: ModuleType, optional: bool) -> Iterator[tuple[str, TestFunction]]:
     """Yield a module's test functions with their names, the optional ones only on request."""
     for name, function in vars(module).items():
         is_test = name.startswith("test_") and inspect.iscoroutinefunction(function)
@@ -28,7 +28,7 @@ def functions_in(module: ModuleType, optional: bool) -> Iterator[tuple[str, Test
             yield name, function
 
 
-def suite_of(lab: str, optional: bool = False) -> dict[str, Test]:
+def suite_of(lab: str, optional: bool = False) -> dict[str, TestFunction]:
     """Return a lab's test functions by name, the optional ones only on request."""
     modules = (module_of(LABS[lab], path.stem) for path in LABS[lab].suite)
     return {name: test for module in modules for name, test in functions_in(module, optional)}
@@ -41,7 +41,7 @@ def locate_test(lab: str, name: str) -> str:
     return source_of(test) if test else ""
 
 
-def source_of(test: Test) -> str:
+def source_of(test: TestFunction) -> str:
     """Return the `file:line` at which a test's definition begins."""
     code = inspect.unwrap(test).__code__
     return f"{display_path(Path(code.co_filename))}:{code.co_firstlineno}"

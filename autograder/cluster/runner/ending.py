@@ -52,8 +52,8 @@ _LOCATION_FRAMES = 3  # stack frames that distinguish one failure from another
 _MAX_MESSAGE_LENGTH = 1 << 16  # characters; nodes control part of a failure message
 
 
-class Judgment(NamedTuple):
-    """The verdict of a run and its explanation. The fields are those of `Outcome`.
+class Ending(NamedTuple):
+    """How a run ended: its verdict and the explanation. The fields are those of `Outcome`.
 
     The exception is `interruption`, which is the machine's trouble behind the error that ended the run.
     """
@@ -73,26 +73,26 @@ class Judgment(NamedTuple):
     interruption: str = ""
 
 
-def judge(cluster: Cluster, test: Test, subject: Subject | None = None) -> Judgment:
+def judge(cluster: Cluster, test: Test, subject: Subject | None = None) -> Ending:
     """Run a test to completion and turn its result or exception into a verdict.
 
     If only audits outside `subject` fail, the verdict is an excused failure, preferably an unsafe one.
     """
-    excused: dict[str, Judgment] = {}
+    excused: dict[str, Ending] = {}
     if subject and subject.others:
         cluster.trace.excuse = partial(_excuse, cluster, subject, excused)
     with cluster.trace.errors.in_use():
-        judgment = _judge_scenario(cluster, test)
+        ending = _judge_scenario(cluster, test)
     cluster.trace.excuse = None  # the trace outlives the cluster
-    if excused and judgment.verdict is Verdict.PASS:
+    if excused and ending.verdict is Verdict.PASS:
         gravest = max(excused.values(), key=_is_unsafe)
-        judgment = gravest._replace(is_excused=True, warning=judgment.warning)
+        ending = gravest._replace(is_excused=True, warning=ending.warning)
     findings = (_finding(each.failure, each.seen) for each in excused.values() if each.failure)
-    return judgment._replace(findings=tuple(findings))
+    return ending._replace(findings=tuple(findings))
 
 
 def _excuse(
-    cluster: Cluster, subject: Subject, excused: dict[str, Judgment], error: AssertionError
+    cluster: Cluster, subject: Subject, excused: dict[str, Ending], error: AssertionError
 ) -> bool:
     """Return whether an audit's error is outside the subject, and record each requirement's first."""
     record = record_of(error)
@@ -102,16 +102,16 @@ def _excuse(
     if record and record.expected in excused:
         return True
     diagnoses = [*cluster.trace.diagnoses]  # a diagnosis may add another for the same error
-    judgment = _judge_failure(cluster, error, has_ended=False)
+    ending = _judge_failure(cluster, error, has_ended=False)
     cluster.trace.diagnoses[:] = diagnoses
-    if judgment.failure is None or not subject.excludes(judgment.failure):
+    if ending.failure is None or not subject.excludes(ending.failure):
         return False
-    excused.setdefault((record or judgment.failure).expected, judgment)
+    excused.setdefault((record or ending.failure).expected, ending)
     return True
 
 
-def _is_unsafe(judgment: Judgment) -> bool:
-    return judgment.failure is not None and judgment.failure.kind is Kind.SAFETY
+def _is_unsafe(ending: Ending) -> bool:
+    return ending.failure is not None and ending.failure.kind is Kind.SAFETY
 
 
 def _finding(failure: Failure, seen: str) -> AuditFinding:
@@ -119,9 +119,9 @@ def _finding(failure: Failure, seen: str) -> AuditFinding:
     return AuditFinding(replace(failure, parts=parts), parts.text)
 
 
-def _judge_scenario(cluster: Cluster, test: Test) -> Judgment:
+def _judge_scenario(cluster: Cluster, test: Test) -> Ending:
     if not __debug__:
-        return Judgment(Verdict.UNKNOWN, ASSERTIONS_DISABLED)
+        return Ending(Verdict.UNKNOWN, ASSERTIONS_DISABLED)
     try:
         try:
             cluster.run(_with_final_checks(cluster, test))
@@ -131,17 +131,17 @@ def _judge_scenario(cluster: Cluster, test: Test) -> Judgment:
         raise
     except Exception as error:
         return _judge_error(cluster, error)
-    return Judgment(Verdict.PASS, warning=describe_unnoticed(cluster.members.values()))
+    return Ending(Verdict.PASS, warning=describe_unnoticed(cluster.members.values()))
 
 
-def _judge_error(cluster: Cluster, error: Exception) -> Judgment:
+def _judge_error(cluster: Cluster, error: Exception) -> Ending:
     if cause := trouble_behind(error):
-        return Judgment(Verdict.UNKNOWN, describe_trouble(cause), interruption=cause)
+        return Ending(Verdict.UNKNOWN, describe_trouble(cause), interruption=cause)
     if isinstance(error, AssertionError | NodeFault | Unfinished | NodeError):
         return _judge_failure(cluster, error)
     if isinstance(error, HarnessFault):
-        return Judgment(Verdict.UNKNOWN, f"internal error: {error}")
-    return Judgment(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
+        return Ending(Verdict.UNKNOWN, f"internal error: {error}")
+    return Ending(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
 
 
 async def _with_final_checks(cluster: Cluster, test: Test) -> None:
@@ -151,7 +151,7 @@ async def _with_final_checks(cluster: Cluster, test: Test) -> None:
             await check()
 
 
-def _judge_failure(cluster: Cluster, error: Exception, has_ended: bool = True) -> Judgment:
+def _judge_failure(cluster: Cluster, error: Exception, has_ended: bool = True) -> Ending:
     """Explain an error of a run, or the earlier mistake that the suite finds behind it."""
     cause, trouble = error, ""
     for find_cause in cluster.trace.diagnoses:
@@ -170,7 +170,7 @@ def _judge_failure(cluster: Cluster, error: Exception, has_ended: bool = True) -
         failed_tasks=failed,
         parts=sanitized(parts),
     )
-    return Judgment(
+    return Ending(
         Verdict.FAIL,
         parts.text[:_MAX_MESSAGE_LENGTH],
         cause.evidence if isinstance(cause, Violation) else (),

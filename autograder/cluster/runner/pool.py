@@ -19,7 +19,10 @@ from typing import NamedTuple, NoReturn
 from autograder.base.verdict import Verdict
 from autograder.cluster.hosts.machine import describe_signal
 from autograder.cluster.runner.interrupts import interrupts_deferred
-from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test, disturbed
+from autograder.cluster.runner.outcome import Outcome, disturbed
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
+from autograder.cluster.runner.variants import Test
 from labs.node.hosts.confinement import OUTSIDE_SIGNALS
 from labs.node.hosts.zygote import die_with_parent
 

@@ -8,7 +8,9 @@ from dataclasses import replace
 
 from autograder.cluster.errors import ClusterError
 from autograder.cluster.replay_plan import Plan
-from autograder.cluster.runner.runs import Outcome, Runner, Test
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.variants import Test
 from autograder.cluster.state_log import StateLog
 from autograder.cluster.states import States
 

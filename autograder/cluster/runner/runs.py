@@ -4,20 +4,16 @@ from __future__ import annotations
 
 import glob
 import os
-import tempfile
 import time
-from collections.abc import Callable, Coroutine
-from contextlib import ExitStack, suppress
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 from autograder.base.catalog import apps, own_files
-from autograder.base.failure import Failure, Kind
+from autograder.base.failure import Kind
 from autograder.base.verdict import AuditFinding, Verdict
-from autograder.checkers.finding import Dependency
-from autograder.checkers.history import History, Operation
 from autograder.cluster import seeds
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import Engine, VirtualEngine, WallEngine
@@ -34,169 +30,28 @@ from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.audits import Subject, subject_of
 from autograder.cluster.runner.decorators import fallback_of
+from autograder.cluster.runner.directory import RunnerDirectory
+from autograder.cluster.runner.ending import Ending, judge
 from autograder.cluster.runner.excerpt import advice_on
-from autograder.cluster.runner.judgment import Judgment, judge
-from autograder.cluster.runner.machine_trouble import Attempt, describe_trouble, settle
+from autograder.cluster.runner.machine_trouble import Attempt, settle
+from autograder.cluster.runner.outcome import Outcome, disturbed, gravity, shortest_failure
 from autograder.cluster.runner.secret import PUBLIC
-from autograder.cluster.runner.variants import Variant, variants_of
-from autograder.cluster.sandbox import SANDBOX_LEVELS, confinements, scratch_directory
+from autograder.cluster.runner.settings import TIME_LIMIT, WALL_LIMIT, Settings
+from autograder.cluster.runner.variants import Test, Variant, variants_of
+from autograder.cluster.sandbox import confinements, scratch_directory
 from autograder.cluster.state_log import StateLog
-from autograder.cluster.states import States
-from autograder.cluster.trace import Trace
 from autograder.cluster.transcript import Transcript
 from labs.node.hosts.preload import ProvidedFiles
 
-Test = Callable[[Cluster], Coroutine[Any, Any, None]]
-TIME_LIMIT = 3_600.0  # virtual seconds
-WALL_LIMIT = 120.0  # real seconds
-EVENT_LIMIT = 2_000_000
-_BYTES_PER_EVENT = 10_000  # of messages, which take about as long to process as one event
 _SLOW_FAILURE = 2.0  # real seconds
 _LONG_FAILURE = 50_000  # events, which take about as long
 _LONG_UNSAFE = 10_000  # events; after a safety failure, another seed can only give a shorter report
-_MARKER = "in-use"  # a file beside the runs' directories, where no sandboxed node can remove it
 
 
-CLOCKS = {  # the clocks that each host supports, default first
-    "process": ("virtual", "wall"),
-    "inline": ("virtual",),
-    "thread": ("wall",),
-    "command": ("wall",),
-}
 _WALL_HOSTS: dict[str, Callable[[WallEngine], Host]] = {
     "thread": ThreadHost,
     "command": CommandHost,
 }
-
-
-@dataclass(frozen=True)
-class Settings:
-    """The configuration of a `Runner`.
-
-    Attributes:
-        root: The solution directory.
-        given: The directory of provided files.
-        host: The name of the host, a key of `CLOCKS`.
-        clock: `"virtual"`, or `"wall"` for real time.
-        sandbox_levels: The sandbox levels to try. The first that works on this machine is used.
-        around: A directory of solution directories that nodes may read, instead of only `root`.
-        limit: The time limit of a run in seconds, or None for the clock's default.
-        events: The maximum number of events in a run in virtual time.
-        transcripts: Whether outcomes include transcripts, from which logs are written.
-        log_level: The initial level of the nodes' `logging`, or None for Python's default.
-        raises_output_limit: Whether nodes may print more if there are transcripts.
-    """
-
-    root: Path
-    given: Path
-    host: str = "process"
-    clock: str = "virtual"
-    sandbox_levels: tuple[str, ...] = tuple(SANDBOX_LEVELS)
-    around: Path | None = None
-    limit: float | None = None
-    events: int = EVENT_LIMIT
-    transcripts: bool = False
-    log_level: int | None = None
-    raises_output_limit: bool = True
-
-    def problem(self) -> str | None:
-        """Return an error message if the host does not support the clock, and otherwise None."""
-        supported = CLOCKS[self.host]
-        if self.clock in supported:
-            return None
-        return f"--host {self.host} supports only the {supported[0]} clock: omit --clock"
-
-
-@dataclass(frozen=True)
-class Outcome:
-    """The result of running a test with one seed.
-
-    Attributes:
-        seed: The seed that reproduces the run.
-        verdict: The verdict.
-        seen: The failure message with the nodes' tasks and last output, or "" if the test passed.
-        events: The number of events processed.
-        virtual_seconds: The duration on the cluster's clock.
-        real_seconds: The duration in real time.
-        trace: The messages and faults.
-        history: The clients' operations.
-        evidence: The operations that demonstrate a `Violation`.
-        cycle: The dependency cycle of a `Violation`, if it has one.
-        place: The location in the test at which it failed.
-        is_usual: Whether the run used only the usual `NetworkProfile`.
-        infinite_loop: Whether a node exceeded a limit on CPU time.
-        transcripts: The transcript of each cluster of the run, if `Settings.transcripts` is set.
-        warning: The exceptions of background tasks that went unnoticed in a run that passed.
-        check_failed: Whether an assertion of the test failed, as opposed to a node or a limit.
-        variant: The index of the variant that ran last.
-        used_fallback: Whether the test's fallback ran.
-        states: The nodes' state after each step, if the run was replayed to record it.
-        failure: The rule that a failed run broke, and the node at fault.
-        is_stuck: Whether a node looped or blocked without end, which takes seconds to detect.
-        findings: The broken requirements of rules that a suite's test does not declare.
-        is_excused: Whether the failure is only one of `findings`, so that the test keeps its points.
-        advice: The warnings about lines of the student's files.
-        is_disturbed: Whether the run is undecided because of the machine's trouble, which `seen` names.
-    """
-
-    seed: int
-    verdict: Verdict
-    seen: str
-    events: int
-    virtual_seconds: float
-    real_seconds: float
-    trace: Trace = field(default_factory=Trace, repr=False, compare=False)
-    history: History = field(default_factory=History, repr=False, compare=False)
-    evidence: tuple[Operation, ...] = field(default=(), repr=False, compare=False)
-    cycle: tuple[Dependency, ...] = field(default=(), repr=False, compare=False)
-    place: str = field(default="", repr=False, compare=False)
-    is_usual: bool = True
-    infinite_loop: bool = False
-    transcripts: tuple[Transcript, ...] = field(default=(), repr=False, compare=False)
-    warning: str = field(default="", repr=False, compare=False)
-    check_failed: bool = field(default=False, repr=False, compare=False)
-    variant: int = field(default=0, repr=False, compare=False)
-    used_fallback: bool = field(default=False, repr=False, compare=False)
-    states: States | None = field(default=None, repr=False, compare=False)
-    failure: Failure | None = field(default=None, repr=False, compare=False)
-    is_stuck: bool = field(default=False, repr=False, compare=False)
-    findings: tuple[AuditFinding, ...] = field(default=(), repr=False, compare=False)
-    is_excused: bool = field(default=False, repr=False, compare=False)
-    advice: tuple[str, ...] = field(default=(), repr=False, compare=False)
-    is_disturbed: bool = field(default=False, repr=False, compare=False)
-
-    @property
-    def digest(self) -> str:
-        """The hash of the run's trace."""
-        return self.trace.digest()
-
-    @property
-    def is_unsafe(self) -> bool:
-        """Whether the run broke a safety rule."""
-        return self.failure is not None and self.failure.kind is Kind.SAFETY
-
-    @property
-    def length(self) -> int:
-        """The number of events, in which a large message of the trace counts several times."""
-        sent = (event.message for event in self.trace.events if event.kind == "send")
-        return self.events + sum(len(each.line) for each in sent if each) // _BYTES_PER_EVENT
-
-    def without_trace(self) -> Outcome:
-        """Return a copy without the trace, history and evidence, to save memory."""
-        return replace(
-            self,
-            trace=Trace(),
-            history=History(),
-            evidence=(),
-            cycle=(),
-            transcripts=(),
-            states=None,
-        )
-
-
-def disturbed(seed: int, cause: str) -> Outcome:
-    """Return the outcome of a run that the machine's trouble has voided. It blames no program."""
-    return Outcome(seed, Verdict.UNKNOWN, describe_trouble(cause), 0, 0.0, 0.0, is_disturbed=True)
 
 
 def seeds_for(test: str, first: int | None, number: int, secret: str = PUBLIC) -> list[int]:
@@ -218,7 +73,7 @@ class Runner:
         self._zygotes: Zygotes | None = None
         self._submission: object = None
         self._code: CodeCaches = {}  # for that submission
-        self._folder: tempfile.TemporaryDirectory[str] | None = None
+        self._folder = RunnerDirectory()
         self._processor = processor
         self._processors: set[int] | None = None  # the CPU affinity before pinning
 
@@ -297,7 +152,7 @@ class Runner:
         warning = ""
         for number, variant in enumerate(variants_of(test)):
             last = self._run_variant(variant, subject, _variant_seed(seed, number), root, chance)
-            if reported is None or _gravity(last) >= _gravity(reported):
+            if reported is None or gravity(last) >= gravity(reported):
                 reported = replace(last, variant=number)
             findings += last.findings
             advice += last.advice
@@ -324,11 +179,8 @@ class Runner:
         states: StateLog | None = None,
     ) -> Outcome:
         """Run one variant, and again if the machine's trouble requires it."""
-        attempt = partial(
-            self._attempt,
-            seed,
-            partial(self._run_cluster, variant, subject, seed, root, chance, states),
-        )
+        run = partial(self._run_cluster, variant, subject, seed, root, chance, states)
+        attempt = partial(self._attempt, seed, run)
         if states is not None:  # it can record only one run, which decides nothing
             return attempt().result
         outcome, cause = settle(attempt)
@@ -339,7 +191,7 @@ class Runner:
         try:
             outcome, trouble = run()
         except (MachineFault, OSError, MemoryError) as error:
-            if not (cause := REMOVED if self._was_cleaned() else trouble_behind(error)):
+            if not (cause := REMOVED if self._folder.was_cleaned() else trouble_behind(error)):
                 raise
             outcome, trouble = disturbed(seed, cause), Trouble(interruption=cause)
         has_passed = outcome.verdict is Verdict.PASS
@@ -347,7 +199,7 @@ class Runner:
             # Its nodes vanish with a zygote, which can raise any error in the code that watches them.
             trouble.interruption = self._zygotes.fate() or trouble.interruption
         if not has_passed:
-            if self._was_cleaned():
+            if self._folder.was_cleaned():
                 trouble = Trouble(shortage=REMOVED)  # a repeat might lack the program's files
             self._repair()
         events = outcome.events if self.settings.clock == "virtual" else 0
@@ -355,12 +207,11 @@ class Runner:
 
     def _repair(self) -> None:
         """Restore the temporary directory, and close the zygotes if the next run needs new ones."""
-        zygotes, was_cleaned = self._zygotes, self._was_cleaned()
+        zygotes, was_cleaned = self._zygotes, self._folder.was_cleaned()
         if zygotes is not None and (was_cleaned or zygotes.fate() or zygotes.lowered_limit()):
             zygotes.close()
         if was_cleaned:
-            with suppress(OSError):  # the next run reports it
-                _mark(self.folder())
+            self._folder.restore()
 
     def _run_cluster(
         self,
@@ -387,36 +238,36 @@ class Runner:
                 cluster.states = states
                 cluster.trace.watchers.append(states.watch)
             try:
-                judgment = judge(cluster, variant.test, subject)
+                ending = judge(cluster, variant.test, subject)
                 advice = advice_on(cluster.members.values())
-                trouble = _trouble_of(cluster.host, judgment)
+                trouble = _trouble_of(cluster.host, ending)
             finally:
                 cluster.states = None  # the end of the test is not a crash
                 cluster.close()
         engine = cluster.engine
         real = time.perf_counter() - started
-        trouble.interruption = trouble.interruption or judgment.interruption
+        trouble.interruption = trouble.interruption or ending.interruption
         outcome = Outcome(
             seed,
-            judgment.verdict,
-            judgment.seen,
+            ending.verdict,
+            ending.seen,
             engine.events,
             engine.now / 1e6,
             real,
             cluster.trace,
             cluster.history,
-            judgment.evidence,
-            judgment.cycle,
-            judgment.place,
+            ending.evidence,
+            ending.cycle,
+            ending.place,
             cluster.network.is_usual,
-            judgment.infinite_loop,
+            ending.infinite_loop,
             transcripts=() if cluster.transcript is None else (cluster.transcript,),
-            warning=judgment.warning,
-            check_failed=judgment.check_failed,
-            failure=judgment.failure,
-            is_stuck=judgment.is_stuck,
-            findings=judgment.findings,
-            is_excused=judgment.is_excused,
+            warning=ending.warning,
+            check_failed=ending.check_failed,
+            failure=ending.failure,
+            is_stuck=ending.is_stuck,
+            findings=ending.findings,
+            is_excused=ending.is_excused,
             advice=advice,
         )
         return outcome, trouble
@@ -480,18 +331,7 @@ class Runner:
 
     def folder(self) -> str:
         """Return the temporary directory that contains each run's directory."""
-        if self._folder is None:
-            with ExitStack() as undo:
-                folder = tempfile.TemporaryDirectory(
-                    prefix="autograder-", ignore_cleanup_errors=True
-                )
-                _mark(undo.enter_context(folder))
-                undo.pop_all()
-            self._folder = folder
-        return os.path.realpath(self._folder.name)
-
-    def _was_cleaned(self) -> bool:
-        return self._folder is not None and not os.path.exists(f"{self._folder.name}/{_MARKER}")
+        return self._folder.path()
 
     def _pin(self) -> int:
         """Pin this process and its nodes to one CPU, since only one of them runs at a time."""
@@ -511,22 +351,14 @@ class Runner:
         if self._zygotes is not None:
             self._zygotes.close()
             self._zygotes = None
-        if self._folder is not None:
-            self._folder.cleanup()
-            self._folder = None
+        self._folder.remove()
 
 
-def _mark(folder: str) -> None:
-    """Create the file whose absence shows that a cleaner has been at work, and its directory."""
-    Path(folder).mkdir(0o700, exist_ok=True)
-    Path(folder, _MARKER).touch()
-
-
-def _trouble_of(host: Host, judgment: Judgment) -> Trouble:
+def _trouble_of(host: Host, ending: Ending) -> Trouble:
     """Return the host's record of the machine's trouble, to which ending the nodes may still add."""
     if not isinstance(host, ProcessHost):
         return Trouble()
-    if judgment.verdict is not Verdict.PASS:
+    if ending.verdict is not Verdict.PASS:
         host.look_for_shortage()
     return host.trouble
 
@@ -557,17 +389,3 @@ def _fingerprint(root: Path) -> object:
         with suppress(OSError):
             changed[name] = os.lstat(f"{root}/{name}").st_ctime_ns
     return root, changed
-
-
-def shortest_failure(outcomes: list[Outcome]) -> Outcome:
-    """Return the run to report: the failure with the fewest events, or the first run if all passed.
-
-    A safety failure takes precedence over any other, and an excused failure only over a pass.
-    """
-    failed = (outcome for outcome in outcomes if outcome.verdict is not Verdict.PASS)
-    return max(failed, key=lambda each: (_gravity(each), -each.events), default=outcomes[0])
-
-
-def _gravity(outcome: Outcome) -> tuple[bool, bool, bool]:
-    decides = outcome.verdict is not Verdict.PASS and not outcome.is_excused
-    return decides, outcome.verdict is Verdict.FAIL, outcome.is_unsafe

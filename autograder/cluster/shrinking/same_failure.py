@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 
 # A quote that follows a word character is an apostrophe, as in "c1's put".
 _QUOTED = re.compile(r"(?<!\w)b?'(?:[^'\\]|\\.)*'|\"(?:[^\"\\]|\\.)*\"")

@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Iterator
 from typing import NamedTuple
 
 from autograder.cluster.replay_plan import Plan
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.shrinking.same_failure import same_failure
 
 # estimated CPU seconds per node start and per event

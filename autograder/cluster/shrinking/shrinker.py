@@ -8,7 +8,9 @@ from autograder.base.verdict import Verdict
 from autograder.cluster.errors import ClusterError
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
-from autograder.cluster.runner.runs import Outcome, Runner, Test
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.variants import Test
 from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.cluster.shrinking.search import Candidate, Search, cost_of, rounds
 

@@ -9,7 +9,7 @@ import msgspec
 
 from autograder.base.failure import Failure
 from autograder.base.sanitize import MAX_SENTENCE, line
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.course.checkoff.mutations import Kind, Mutation, Source
 from autograder.course.checkoff.sheet import Evidence, Excerpt, Question
 from autograder.course.checkoff.topics import Target

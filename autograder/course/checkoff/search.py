@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from autograder.base.catalog import Lab
 from autograder.cluster import seeds
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.course.checkoff.mutations import Kind, Mutation
 from autograder.course.checkoff.questions import build_question
 from autograder.course.checkoff.sheet import QUESTIONS, Question

@@ -12,7 +12,9 @@ from autograder.base.catalog import GIVEN, Lab
 from autograder.base.verdict import Verdict
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.hosts.watchdog import CPU_LIMIT
-from autograder.cluster.runner.runs import Outcome, Runner, Settings, seeds_for
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner, seeds_for
+from autograder.cluster.runner.settings import Settings
 from autograder.course.checkoff.candidates import candidates
 from autograder.course.checkoff.mutations import Mutation, Source
 from autograder.course.checkoff.probes import triggered, with_counter, with_probes

@@ -12,8 +12,9 @@ from pathlib import Path
 from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.cluster.errors import ASSERTIONS_DISABLED, HarnessFault
 from autograder.cluster.hosts.machine import trouble_behind
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.secret import FILE_VARIABLE, course_secret, fingerprint
+from autograder.cluster.runner.settings import Settings
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.cluster.sandbox.levels import python_paths
 from autograder.course.errors import CourseError

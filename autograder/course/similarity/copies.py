@@ -14,7 +14,7 @@ _ALL_FILES = ""  # in place of a file name
 
 
 @dataclass(frozen=True)
-class Group:
+class Copies:
     """Authors with equal code.
 
     Attributes:
@@ -56,17 +56,17 @@ class CopyFinder:
             self._authors[key].append(author)
             self._sizes[key] = size
 
-    def groups(self) -> list[Group]:
+    def groups(self) -> list[Copies]:
         """Return the groups of two or more authors, starting with the most equal code."""
         return sorted(self._groups(), key=lambda group: (-group.statements, group.authors))
 
-    def _groups(self) -> Iterator[Group]:
+    def _groups(self) -> Iterator[Copies]:
         shared: dict[tuple[str, ...], dict[str, int]] = defaultdict(dict)
         for key, authors in self._authors.items():
             if len(authors) > 1:
                 shared[tuple(authors)][key[0]] = self._sizes[key]
         for members, sizes in shared.items():
             if _ALL_FILES in sizes:
-                yield Group(members, [], sizes[_ALL_FILES])
+                yield Copies(members, [], sizes[_ALL_FILES])
             else:
-                yield Group(members, sorted(sizes), sum(sizes.values()))
+                yield Copies(members, sorted(sizes), sum(sizes.values()))

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from autograder.base.catalog import REPOSITORY, Lab
 from autograder.course.files import private_directory, writing_csv
-from autograder.course.similarity.copies import CopyFinder, Group
+from autograder.course.similarity.copies import Copies, CopyFinder
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.submissions.students import Student, collect_submission, file_name
 from autograder.grading.fingerprints import is_handout_version
@@ -41,7 +41,7 @@ class Export:
     reference: str = ""
     without_code: list[str] = field(default_factory=list)
     unparsed: list[str] = field(default_factory=list)
-    groups: list[Group] = field(default_factory=list)
+    groups: list[Copies] = field(default_factory=list)
     teams: int = 0
 
 
@@ -101,12 +101,12 @@ def _write(files: Mapping[str, bytes], directory: Path, joined: Path) -> None:
     joined.write_bytes(b"\n".join(f"# {n}\n".encode() + files[f] for f, n in names.items()))
 
 
-def _is_team(group: Group, accounts: Mapping[str, str]) -> bool:
+def _is_team(group: Copies, accounts: Mapping[str, str]) -> bool:
     senders = {accounts.get(author, "") for author in group.authors}
     return len(senders) == 1 and "" not in senders
 
 
-def _write_copies(groups: Sequence[Group], file: Path) -> None:
+def _write_copies(groups: Sequence[Copies], file: Path) -> None:
     """Write one row for each author in each group."""
     with writing_csv(file) as sheet:
         sheet.writerow(["group", "student", "files", "statements"])

@@ -6,8 +6,8 @@ from autograder.exam.dice import Dice
 from autograder.exam.generators.raft_model import (
     MAJORITY,
     SERVERS,
-    Group,
     Log,
+    RandomGroup,
     Request,
     handle,
     last,
@@ -26,7 +26,7 @@ def election(dice: Dice) -> Problem:
     """Ask which servers can win an election while one server is down."""
     count = dice.pick([2, 2, 3])
     while True:
-        group, down = Group(dice), dice.pick(SERVERS)
+        group, down = RandomGroup(dice), dice.pick(SERVERS)
         logs = {name: log for name, log in group.logs.items() if name != down}
         winners = [name for name in logs if len(voters(logs, name)) >= MAJORITY]
         losers = [len(log) for name, log in logs.items() if name not in winners]
@@ -52,7 +52,7 @@ def lost_entry(dice: Dice) -> Problem:
     """Ask whether an entry that three servers store can still be overwritten."""
     target = dice.chance()
     while True:
-        group = Group(dice)
+        group = RandomGroup(dice)
         logs, log = group.logs, group.logs[dice.pick(SERVERS)]
         index = dice.between(2, 4)
         term = term_at(log, index)
@@ -94,7 +94,7 @@ def commit(dice: Dice) -> Problem:
     """Ask for a leader's commit index, before and after one more acknowledgment."""
     advances = dice.chance()
     while True:
-        group = Group(dice)
+        group = RandomGroup(dice)
         log, before = group.logs[group.leader], group.match_index
         follower = dice.pick(list(before))
         after = before | {follower: len(log)}
@@ -118,13 +118,13 @@ def commit(dice: Dice) -> Problem:
     return Problem(question, answer, (group, follower), (first, second))
 
 
-def _commit(group: Group, match_index: dict[str, int]) -> tuple[int, int]:
+def _commit(group: RandomGroup, match_index: dict[str, int]) -> tuple[int, int]:
     """Return the highest index that a majority has acknowledged, and the commit index."""
     stored = sorted(match_index.values())[1 - MAJORITY]
     return stored, stored if term_at(group.logs[group.leader], stored) == group.term else 0
 
 
-def _explain_commit(group: Group, match_index: dict[str, int]) -> str:
+def _explain_commit(group: RandomGroup, match_index: dict[str, int]) -> str:
     stored, index = _commit(group, match_index)
     holders = listed(s for s in SERVERS if s == group.leader or match_index[s] >= stored)
     rule = (
@@ -144,7 +144,7 @@ def append_entries(dice: Dice) -> Problem:
     """Ask how a follower handles a request that may have been delayed or duplicated."""
     target = dice.pick(["stale", "mismatch", "keep", "replace"])
     while True:
-        request, name, log, term = dice.pick(Group(dice).arrivals)
+        request, name, log, term = dice.pick(RandomGroup(dice).arrivals)
         case, reason = _classify(log, term, request)
         if case == target and len(log) > 1 and request.previous_index:
             break

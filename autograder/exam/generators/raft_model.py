@@ -45,7 +45,7 @@ def handle(log: Log, term: int, request: Request) -> Log | None:
     return log if log[: len(updated)] == updated else updated
 
 
-class Group:
+class RandomGroup:
     """Five servers after a random execution with several leaders and many lost messages.
 
     Attributes:

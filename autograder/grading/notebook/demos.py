@@ -13,7 +13,10 @@ from autograder.base.verdict import Verdict
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.message_parts import parts_of
-from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
+from autograder.cluster.runner.variants import Test
 from autograder.grading.notebook.lab_directory import lab_directory
 from autograder.grading.notebook.proxies import calling_frame
 from autograder.report.logs.rows import printed_rows

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from autograder.base import sanitize
 from autograder.base.wording import counted
-from autograder.cluster.runner.runs import shortest_failure
+from autograder.cluster.runner.outcome import shortest_failure
 from autograder.grading.sweep.tally import Tally, failed_of, headline
 from autograder.report.wrapping import wrap
 

@@ -11,7 +11,9 @@ import pytest
 
 from autograder.base.verdict import Verdict
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
-from autograder.cluster.runner.runs import Outcome, Runner, Test, shortest_failure
+from autograder.cluster.runner.outcome import Outcome, shortest_failure
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.variants import Test
 from autograder.grading.options import lab_options
 from autograder.grading.sweep.progress import Progress
 from autograder.grading.sweep.summary import SweptTest, summary_lines

@@ -6,8 +6,8 @@ import re
 
 from autograder.base.verdict import Verdict
 from autograder.base.wording import counted
-from autograder.cluster.runner.judgment import INTERNAL_ERROR
-from autograder.cluster.runner.runs import Outcome, shortest_failure
+from autograder.cluster.runner.ending import INTERNAL_ERROR
+from autograder.cluster.runner.outcome import Outcome, shortest_failure
 from autograder.cluster.shrinking.same_failure import normalize_message
 
 _SOURCE_LINE = re.compile(r"\.py:\d+")

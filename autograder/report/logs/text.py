@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.base.verdict import Verdict
 from autograder.cluster.runner.message_parts import parts_of
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.states import States
 from autograder.report.events.blame import relevant_nodes
 from autograder.report.logs.rows import Row, all_rows, printed_rows

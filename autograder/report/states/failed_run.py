@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from autograder.base.catalog import given_file, own_files
 from autograder.base.failure import Failure, Kind, Traceback
 from autograder.base.verdict import Function, Verdict
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.states import States
 from autograder.report.code_text import format_excerpt
 from autograder.report.failure_text import observed_text

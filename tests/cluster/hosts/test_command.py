@@ -17,7 +17,7 @@ from autograder.cluster import Cluster
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.hosts import command
 from autograder.cluster.hosts.base import ExitStatus
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.testing import First
 from labs.node import CallTimeout
 from tests.helpers import run_on, runner, write_root

@@ -7,7 +7,8 @@ import gc
 from pathlib import Path
 
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.testing import Cluster
 from labs.node import Disk
 from tests.helpers import run_on, write_root

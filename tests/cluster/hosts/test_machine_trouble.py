@@ -31,7 +31,9 @@ from autograder.cluster.hosts.forked import ForkedProcess
 from autograder.cluster.hosts.zygote import Zygote
 from autograder.cluster.member import Member
 from autograder.cluster.runner.machine_trouble import ATTEMPTS
-from autograder.cluster.runner.runs import Outcome, Runner, Settings
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.cluster.sandbox import levels
 from labs.node.hosts import confinement, limits, zygote
 from tests.helpers import runner, write_root

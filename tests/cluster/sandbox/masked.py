@@ -14,7 +14,8 @@ import json
 import sys
 
 from autograder.base.catalog import GIVEN
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.testing import suite_of
 from tests.attacks.attacks import HERE, read, write, write_honest
 from tests.attacks.covert_channels import between_nodes

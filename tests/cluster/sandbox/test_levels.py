@@ -16,7 +16,8 @@ from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.errors import HarnessFault
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.settings import Settings
 from autograder.cluster.sandbox import SANDBOX_LEVELS, levels
 from autograder.testing import suite_of
 from labs.node.hosts import confinement

@@ -9,7 +9,7 @@ import msgspec
 
 from autograder.base.verdict import Verdict
 from autograder.cluster.replay_plan import Plan
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.cluster.shrinking.search import Candidate, Search, cost_of
 from autograder.cluster.trace import Message, Trace

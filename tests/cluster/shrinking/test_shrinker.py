@@ -9,7 +9,8 @@ import pytest
 
 from autograder.base.verdict import Verdict
 from autograder.cluster.replay import FaultReplay
-from autograder.cluster.runner.runs import seeds_for, shortest_failure
+from autograder.cluster.runner.outcome import shortest_failure
+from autograder.cluster.runner.runs import seeds_for
 from autograder.cluster.shrinking import search
 from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.cluster.shrinking.shrinker import Shrinker

@@ -13,7 +13,7 @@ import pytest
 from autograder.base.error_codes import MAYBE
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
-from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.runner.outcome import Outcome
 from autograder.services.kv.solution import BACKENDS
 from autograder.suites.storage.harness.in_node import APPS
 from labs.node import RPCError, Unavailable

@@ -11,7 +11,7 @@ import pytest
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.member import Member
-from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.variants import Test
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 from tests.helpers import run_on, write_root
 from tests.suites.storage.backends import SOLUTIONS

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from autograder.cluster.errors import Unfinished
 from autograder.cluster.runner.diagnosis import LOCAL_EXCEPTIONS, exception_name
-from autograder.cluster.runner.judgment import FOLDER
+from autograder.cluster.runner.ending import FOLDER
 from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.explanations import data, files, liveness, scheduling

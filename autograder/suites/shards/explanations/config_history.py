@@ -9,7 +9,7 @@ from itertools import pairwise
 
 import msgspec
 
-from autograder.cluster.runner.judgment import failure_message
+from autograder.cluster.runner.ending import failure_message
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.harness.configs import KEY, SHARDS, Config

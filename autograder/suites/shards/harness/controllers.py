@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from autograder.base.catalog import SUITES
 from autograder.checkers import Operation
-from autograder.cluster.runner.judgment import failure_message
+from autograder.cluster.runner.ending import failure_message
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.checks.assignments import Change, random_changes

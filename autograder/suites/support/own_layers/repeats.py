@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from autograder.base.verdict import NOT_ATTEMPTED
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS, citations_of
 from autograder.cluster.runner.diagnosis import diagnose
-from autograder.cluster.runner.judgment import failure_message
+from autograder.cluster.runner.ending import failure_message
 from autograder.cluster.runner.task_report import is_timeout
 from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
 from autograder.suites.support.marks import needs_virtual_time
