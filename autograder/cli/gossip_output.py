@@ -12,6 +12,7 @@ from rich.table import Table
 from rich.text import Text
 
 from autograder.base.sanitize import MAX_EVIDENCE, block, line
+from autograder.base.wording import counted
 from autograder.checkers import labels
 from autograder.maelstrom.standalone import Trial
 from autograder.report.summary import confinement
@@ -70,9 +71,9 @@ def print_result(
 
 def summarize_faults(result: Mapping[str, Any]) -> str:
     """Summarize the faults for the verdict line, such as `; 1 partition, overlapping 14 operations`."""
-    overlaps = {name: labels.counted(number, "operation") for name, number in result["met"].items()}
+    overlaps = {name: counted(number, "operation") for name, number in result["met"].items()}
     parts = (
-        f"{labels.counted(times, _FAULT_NOUNS.get(name, name))}, overlapping {overlaps[name]}"
+        f"{counted(times, _FAULT_NOUNS.get(name, name))}, overlapping {overlaps[name]}"
         for name, times in result["faults"].items()
     )
     return "".join(f"; {part}" for part in parts)

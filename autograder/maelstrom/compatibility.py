@@ -10,7 +10,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.cluster.network import Body, WireMessage, decode_wire
+from autograder.cluster.network import WireHeader, WireMessage, decode_wire
 from autograder.cluster.trace import Message
 from autograder.maelstrom.latency import is_client
 from labs.node.errors import Crashed
@@ -43,7 +43,7 @@ def decode_message(line: msgspec.Raw) -> WireMessage:
         header = loose.body if isinstance(loose.body, _LooseHeader) else _LooseHeader()
         name = header.type if isinstance(header.type, str) else ""
         wire = WireMessage(
-            loose.src, loose.dest, Body(name, _id(header.msg_id), _id(header.in_reply_to))
+            loose.src, loose.dest, WireHeader(name, _id(header.msg_id), _id(header.in_reply_to))
         )
     wire.body.type = wire.body.type or "untyped"
     return wire

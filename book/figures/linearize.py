@@ -23,6 +23,7 @@ from typing import Any
 from autograder.base.error_codes import ErrorTable
 from autograder.base.sanitize import script_json
 from autograder.base.verdict import Verdict
+from autograder.base.wording import format_value
 from autograder.checkers import Model, Operation, Register
 from autograder.checkers import labels as words
 from autograder.checkers.calls import Call
@@ -247,7 +248,7 @@ def got(call: Call, model: Model) -> str:
 def holds(state: State, model: Model) -> str:
     """Describe a state of the model."""
     return ", ".join(
-        f"{words.format_value(key) if model.keyed else 'the value'} is {held(value, model)}"
+        f"{format_value(key) if model.keyed else 'the value'} is {held(value, model)}"
         for key, value in state
     )
 
@@ -256,7 +257,7 @@ def held(value: Any, model: Model) -> str:
     """Describe the value of one key."""
     if value == model.initial and (value is None or isinstance(value, tuple)):
         return ("free" if model.personal else "missing") if model.keyed else "nothing"
-    return words.format_result(value) if isinstance(value, tuple) else words.format_value(value)
+    return words.format_result(value) if isinstance(value, tuple) else format_value(value)
 
 
 def in_words(title: str, orders: Orders, model: Model) -> str:

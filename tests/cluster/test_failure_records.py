@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from autograder.cluster.runner import runs
 from autograder.cluster.runner.outcome import shortest_failure
 from autograder.testing import First, Kind, Requirement, Rule, Verdict, cases, is_request, within
 from tests.helpers import run_on, runner, write_root

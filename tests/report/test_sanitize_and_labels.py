@@ -11,6 +11,7 @@ from syrupy.assertion import SnapshotAssertion
 
 from autograder.base.error_codes import ErrorTable
 from autograder.base.sanitize import attributes, block, escaped, line, script_json
+from autograder.base.wording import format_duration, format_time
 from autograder.checkers import labels
 from autograder.checkers.history import Operation
 
@@ -111,10 +112,10 @@ def test_values_are_bounded_whatever_they_are() -> None:
 
 
 def test_time_formats() -> None:
-    assert [labels.format_time(t) for t in (0, 20_000, 12_500, 3)] == [
+    assert [format_time(t) for t in (0, 20_000, 12_500, 3)] == [
         "0.000 s", "0.020 s", "0.0125 s", "0.000003 s",
     ]  # fmt: skip
-    assert [labels.format_duration(t) for t in (275, 26_500, 2_100_000)] == [
+    assert [format_duration(t) for t in (275, 26_500, 2_100_000)] == [
         "275 µs",
         "26.5 ms",
         "2.1 s",

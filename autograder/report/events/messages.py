@@ -9,6 +9,7 @@ from typing import Any
 import msgspec
 
 from autograder.base.sanitize import block, line
+from autograder.base.wording import format_duration, format_value
 from autograder.checkers import labels
 from autograder.checkers.history import Operation
 from autograder.cluster.trace import Message
@@ -236,10 +237,10 @@ def _describe_fields(
 
 def _describe_field(name: str, value: Any, find_origin: FindOrigin) -> str:
     """Describe a field as `name=value`, or by its value alone if `name` is empty."""
-    text = labels.format_value(value)
+    text = format_value(value)
     if isinstance(value, str) and len(value) > _LONG_VALUE:
         prefix = value[:_PREFIX_LENGTH]
-        text = f"{prefix}…" if prefix.isalnum() else labels.format_value(f"{prefix}…")
+        text = f"{prefix}…" if prefix.isalnum() else format_value(f"{prefix}…")
         if origin := find_origin(value):
             text += f" (from {line(origin, 24)})"
     elif name == "version":
@@ -272,7 +273,7 @@ def message_events(mail: MessageIndex) -> Iterator[DiagramEvent]:
             late = when - transmission.sent > _LATE_MICROS
             notes = [*retry_note, *(["duplicate"] if copy > 1 else [])]
             if late:
-                notes.append(f"delayed by {labels.format_duration(when - transmission.sent)}")
+                notes.append(f"delayed by {format_duration(when - transmission.sent)}")
             looks = [*(["copy"] if copy > 1 else []), *(["late"] if late else []), *retry]
             yield _message_event(mail, number, when, notes, looks)
         for when, why in transmission.lost:

@@ -8,7 +8,7 @@ from itertools import groupby
 from typing import Any, NamedTuple
 
 from autograder.base.sanitize import line
-from autograder.checkers import labels
+from autograder.base.wording import format_value, join_names
 from autograder.checkers.history import short
 from autograder.cluster.trace import MethodCall
 from autograder.report.events.lanes import natural_key
@@ -111,14 +111,12 @@ def _entry_command(entry: Entry) -> str:
 
 def format_command(told: Any) -> str:
     """Format a command. A leader's no-op entry has the command None."""
-    return (
-        "a no-op entry" if told is None else told if told == UNKNOWN else labels.format_value(told)
-    )
+    return "a no-op entry" if told is None else told if told == UNKNOWN else format_value(told)
 
 
 def _join_names(names: Sequence[str]) -> str:
     """Join names as in a sentence: `n1, n2 and n3`."""
-    return labels.join_names([line(name, _MAX_NAME) for name in names])
+    return join_names([line(name, _MAX_NAME) for name in names])
 
 
 @dataclass(frozen=True)
