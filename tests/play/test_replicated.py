@@ -7,7 +7,7 @@ import pytest
 
 from autograder.play.replay import game_of
 from autograder.suites.replicated.pictures.play.commands import Commands
-from autograder.suites.support.groups.fake_raft import Entry
+from autograder.suites.support.groups.fake_raft import LogEntry
 from autograder.suites.support.pictures.open_requests import Received
 from autograder.testing import GIVEN, Verdict
 from tests.mutants import mutants
@@ -154,7 +154,7 @@ def test_concurrent_requests_keep_their_own_entries():
 def test_entry_is_tied_to_one_of_several_waiting_requests_or_to_none(encoded, shown):
     put = {"type": "put", "key": "x", "value": "a", "version": 1}
     bodies = {"type": "get", "key": "x"}, {"type": "get", "key": "y"}, put
-    commands, entry = Commands(), Entry(1, 1, encoded)
+    commands, entry = Commands(), LogEntry(1, 1, encoded)
     commands.on_append(entry, [Received(None, body, 0) for body in bodies])
     assert str(commands.of(entry)) == shown
 

@@ -10,7 +10,7 @@ from autograder.suites.exactly_once.harness import store as once
 from autograder.suites.kv.harness import store as kv
 from autograder.suites.shards.explanations.causes import diagnose_store
 from autograder.suites.support.operations.requests import MISSING
-from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testing import Kind, suite_of
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply

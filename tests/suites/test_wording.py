@@ -13,7 +13,7 @@ from autograder.base.catalog import REPOSITORY
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.violation import record_of
 from autograder.cluster.trace import Event, Trace
-from autograder.suites.support.explanations.wire import cites
+from autograder.suites.support.explanations.causes import cites
 from autograder.testing import Failure, Kind, Requirement, Violation, suite_of
 from tests.helpers import run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, read

@@ -22,8 +22,8 @@ from autograder.suites.kv.explanations.wrong_replies import (
 )
 from autograder.suites.support.clerks.cancellation import CANCELED
 from autograder.suites.support.clerks.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL
-from autograder.suites.support.explanations.wire import Body, Call, Mistake, Wire, is_pending
 from autograder.suites.support.operations.requests import MISMATCH, MISSING
+from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire, is_pending
 from autograder.testkit import Kind, Requirement
 from labs.node import CallTimeout, RPCError
 
@@ -155,7 +155,7 @@ class Attempts:
         operation = self._operation
         outcome = f"returned {'normally' if operation.name == 'put' else short(operation.result)}"
         if operation.error is not None:
-            outcome = f"raised {Body(code=operation.error).name}"
+            outcome = f"raised {StoreBody(code=operation.error).name}"
         proof = f"{self} The {operation.name} then {outcome}."
         lost = (call.operation for call in self._wire.calls if call.lost and call.sent < now)
         retried = [each for each in lost if each and each.node == operation.node]
@@ -251,7 +251,7 @@ class Attempts:
         return None if is_refused else req.RIGHT_ERROR
 
     def _needless_maybe(self, is_refused: bool) -> Requirement | None:
-        if self._replies[-1] == Body("put_ok") or None in self._prompt:
+        if self._replies[-1] == StoreBody("put_ok") or None in self._prompt:
             # lost, PutOk -> Maybe; or, without a retry, PutOk -> Maybe
             return req.NO_MAYBE_AFTER_SUCCESS if None in self._replies else req.RIGHT_ERROR
         if len(self.calls) > 1:
@@ -326,7 +326,7 @@ def _overlap(one: Operation, other: Operation) -> bool:
     return one is not other and one.client == other.client and is_concurrent
 
 
-def _fate(call: Call, reply: Body | None, retry: int) -> str:
+def _fate(call: Call, reply: StoreBody | None, retry: int) -> str:
     if reply:
         late = " only after the next attempt was sent" * (call.received[0][0] > retry)
         return f"received {describe_reply(reply)}{late}"

@@ -13,15 +13,9 @@ from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.lock.requirements import NO_DEFINITE_ERROR
+from autograder.suites.support.explanations.causes import cites, evidence_of
 from autograder.suites.support.explanations.last_requests import brief, describe_requests
-from autograder.suites.support.explanations.wire import (
-    Body,
-    Call,
-    Mistake,
-    Wire,
-    cites,
-    evidence_of,
-)
+from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire
 from autograder.testkit import Requirement
 
 CANCELED = "canceled"  # the applications' result for a call that the test has canceled
@@ -63,7 +57,7 @@ class Write(NamedTuple):
     """A put that has reached the store, with times in microseconds."""
 
     operation: Operation
-    body: Body
+    body: StoreBody
     sent: int
     now: int
     found: int  # the key's version when the put arrived

@@ -18,14 +18,9 @@ from autograder.suites.lock import requirements as req
 from autograder.suites.lock.explanations import CANCELED, Causes, describe
 from autograder.suites.lock.requirements import PROGRESS_LIMIT as PROGRESS_LIMIT
 from autograder.suites.lock.requirements import REPLIES
-from autograder.suites.support.explanations.wire import (
-    Mistake,
-    Wire,
-    cites,
-    evidence_of,
-    explain_failures,
-)
+from autograder.suites.support.explanations.causes import cites, evidence_of, explain_failures
 from autograder.suites.support.operations.traffic import Traffic
+from autograder.suites.support.operations.wire import Mistake, Wire
 from autograder.suites.support.stores.fake_store import SPIN, FakeStore, HandledRequest, ReplyMode
 from autograder.testkit import (
     Cluster,

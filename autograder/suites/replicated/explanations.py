@@ -33,7 +33,7 @@ from autograder.suites.support.operations.requests import (
     describe,
     is_result,
 )
-from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testkit import Cluster, Kind, Requirement, Verdict, Violation
 from labs.node import CallTimeout
 

@@ -15,14 +15,14 @@ from autograder.suites.exactly_once.explanations.wrong_replies import (
 )
 from autograder.suites.support.clerks.cancellation import CANCELED
 from autograder.suites.support.explanations.last_requests import describe_requests
-from autograder.suites.support.explanations.wire import Body, Call, Mistake, Wire, is_pending
+from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire, is_pending
 from autograder.testkit import Requirement
 
 
 def numbering_mistakes(wire: Wire) -> Iterator[Mistake]:
     """Yield each request ID that is not new, and each needless change of a clerk's client ID."""
-    by_id: dict[str, tuple[Operation, Body]] = {}
-    by_clerk: dict[str, tuple[Operation, Body]] = {}
+    by_id: dict[str, tuple[Operation, StoreBody]] = {}
+    by_clerk: dict[str, tuple[Operation, StoreBody]] = {}
     for operation, call in _requests(wire):
         new = call.body
         latest = by_id.get(new.client) or by_clerk.get(operation.client)

@@ -8,15 +8,13 @@ from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.checks.clerk import call_mistakes, numbering_mistakes
 from autograder.suites.exactly_once.explanations.wrong_replies import server_mistakes
-from autograder.suites.support.explanations.last_requests import describe_requests
-from autograder.suites.support.explanations.wire import (
-    Mistake,
-    Wire,
+from autograder.suites.support.explanations.causes import (
+    blame_delay,
+    blame_pace,
     cites,
     evidence_of,
-    is_pending,
-    most_serious,
 )
+from autograder.suites.support.explanations.last_requests import describe_requests
 from autograder.suites.support.operations.requests import (
     MISMATCH,
     MISSING,
@@ -24,7 +22,8 @@ from autograder.suites.support.operations.requests import (
     RequestFailed,
     is_result,
 )
-from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.wire import Mistake, Wire, is_pending, most_serious
 from autograder.testkit import Kind
 
 # The checks of results, which an earlier wrong reply may explain.
@@ -40,7 +39,7 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     if (record := record_of(error)) and record.at_fault:
         return None
     if cites(error, req.PACE):
-        return wire.blame_pace(req.PACE, req.SERVER_REPLIES)
+        return blame_pace(wire, req.PACE, req.SERVER_REPLIES)
     if record and not cites(error, *_RESULTS, *_ERRORS):
         return None
     requests = describe_requests(wire, evidence[0]) if evidence else ""
@@ -51,7 +50,7 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
         if sessions:
             # After an error reply, the server may be at fault.
             suspect = "" if any(reply.code for _, reply in wire.replies[-1:]) else clerk
-            delay = wire.blame_delay(req.RETRY_INTERVAL, req.SERVER_REPLIES, suspect)
+            delay = blame_delay(wire, req.RETRY_INTERVAL, req.SERVER_REPLIES, suspect)
             return delay._replace(proof=delay.proof or requests)
         had_invalid = any(call.body.number < 1 for call in wire.calls)
         return Mistake(req.SURVIVES_INVALID if had_invalid else req.SERVER_REPLIES)

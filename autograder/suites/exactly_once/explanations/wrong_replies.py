@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from autograder.checkers.history import format_call, short
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.support.explanations.wire import Body, Mistake, Wire
 from autograder.suites.support.operations.requests import OLD_REQUEST
+from autograder.suites.support.operations.wire import Mistake, StoreBody, Wire
 from autograder.testkit import Requirement
 
 OPERATIONS = ("get", "put", "append")
@@ -21,8 +21,8 @@ class _Exchange(NamedTuple):
     position: int
     now: int
     client: str
-    request: Body
-    reply: Body
+    request: StoreBody
+    reply: StoreBody
     status: str
 
     @property
@@ -41,7 +41,7 @@ def _exchanges(wire: Wire) -> Iterator[_Exchange]:
     sends = (e for e in wire.cluster.trace.events if e.kind == "send" and e.node == wire.server)
     times = (e.now for e in sends if e.message and e.message.in_reply_to is not None)
     latest: dict[str, int] = {}
-    answered: set[Body] = set()
+    answered: set[StoreBody] = set()
     for position, (now, (call, reply)) in enumerate(zip(times, wire.replies, strict=False)):
         request = call.body
         if request.type in OPERATIONS and (
@@ -66,7 +66,7 @@ def server_mistakes(wire: Wire, all_errors: bool) -> Iterator[Mistake]:
     """
     log = [*_exchanges(wire)] if wire.server in wire.cluster.members else []
     raised = {(operation.client, operation.error) for operation in wire.cluster.history}
-    originals: dict[Body, _Exchange] = {}
+    originals: dict[StoreBody, _Exchange] = {}
     writes: dict[str, _Exchange] = {}  # the latest one of each key
     uncertain: dict[str, bool] = defaultdict(bool)  # a failed write may have been applied
     ignored: dict[str, list[_Exchange]] = defaultdict(list)  # since the key was last read
@@ -138,11 +138,11 @@ def _blame(
     return Mistake(broken, proof, wire.server, moment=suspect.now)
 
 
-def arguments(request: Body) -> tuple[str, ...]:
+def arguments(request: StoreBody) -> tuple[str, ...]:
     """Return the arguments of the clerk's method for a request."""
     return (request.key,) if request.type == "get" else (request.key, request.value)
 
 
-def describe_request(request: Body) -> str:
+def describe_request(request: StoreBody) -> str:
     """Describe a request, for example as "get('k') number 2"."""
     return f"{format_call(request.type, *arguments(request))} number {request.number}"

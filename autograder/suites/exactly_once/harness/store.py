@@ -21,11 +21,12 @@ from autograder.suites.exactly_once.harness.fakes import (
 )
 from autograder.suites.support.clerks.handle import ClerkHandle
 from autograder.suites.support.clerks.livelock import LivelockMonitor
-from autograder.suites.support.explanations.wire import Wire, explain_failures
+from autograder.suites.support.explanations.causes import explain_failures
 from autograder.suites.support.operations.pending import operation_name
 from autograder.suites.support.operations.rates import longest_gap, send_times
+from autograder.suites.support.operations.symptoms import Symptom
+from autograder.suites.support.operations.wire import Wire
 from autograder.suites.support.stores.appends import check_appends, unique
-from autograder.suites.support.stores.symptoms import Symptom
 from autograder.testkit import (
     Cluster,
     First,

@@ -15,15 +15,15 @@ from autograder.suites.kv.explanations.wrong_replies import (
     is_documented,
     server_mistake,
 )
-from autograder.suites.support.explanations.wire import (
-    Mistake,
-    Wire,
+from autograder.suites.support.explanations.causes import (
+    blame_delay,
+    blame_pace,
     cites,
     evidence_of,
-    most_serious,
 )
 from autograder.suites.support.operations.requests import RequestFailed
-from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.wire import Mistake, Wire, most_serious
 from autograder.testkit import Cluster, NodeFault, Requirement
 
 _DELAYS = {
@@ -43,7 +43,7 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     if slow := cites(error, req.ONE_REQUEST, req.PACE, req.LOSSY_PACE):
         # 200 operations take 10 s. The clerk may sleep before each Put, or the server before each
         # reply.
-        return wire.blame_pace(slow, req.SERVER_REPLIES)
+        return blame_pace(wire, slow, req.SERVER_REPLIES)
     history = [operation for operation in cluster.history if operation.client in clerks]
     if cites(error, req.RETRY_INTERVAL, req.REQUEST_RATE):  # a silent clerk may have given up
         # A Get is lost, and the clerk sends nothing for 6 s, or 100 retries in a second.
@@ -109,13 +109,13 @@ def explain_result_type(cluster: Cluster, server: str, error: Exception) -> Exce
 
 def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> Mistake:
     if not suspects:
-        return wire.blame_delay(requirement, req.SERVER_REPLIES, "")
+        return blame_delay(wire, requirement, req.SERVER_REPLIES, "")
     attempts = Attempts(wire, suspects[0])
     if attempts.has_outcome and suspects[0].returned is None:
         # A Put gets PreconditionFailed, and the clerk keeps sending it.
         return Mistake(req.ENDS_AT_REPLY, str(attempts), suspects[0].client)
     # No Put gets a prompt result. The server's reply times show which program is slow.
-    mistake = wire.blame_delay(requirement, req.SERVER_REPLIES, suspects[0].client)
+    mistake = blame_delay(wire, requirement, req.SERVER_REPLIES, suspects[0].client)
     return mistake._replace(proof=mistake.proof or f"{attempts}{attempts.timing}")
 
 

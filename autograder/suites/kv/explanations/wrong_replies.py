@@ -16,8 +16,8 @@ from autograder.base.wording import counted
 from autograder.checkers import Operation, VersionedStore, check
 from autograder.checkers.history import format_call, short
 from autograder.suites.kv import requirements as req
-from autograder.suites.support.explanations.wire import Body, Call, Mistake, Wire, most_serious
 from autograder.suites.support.operations.requests import MISMATCH, MISSING
+from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire, most_serious
 from autograder.testkit import Requirement, Verdict
 
 _MAX_EARLIER = 3  # requests that a message lists before the wrong reply
@@ -31,23 +31,23 @@ class _Past(NamedTuple):
     others: list[str]
 
 
-def arguments(request: Body) -> tuple[str | int, ...]:
+def arguments(request: StoreBody) -> tuple[str | int, ...]:
     """Return the arguments of the clerk's method for a request."""
     return (request.key, request.value, request.version)[: 3 if request.type == "put" else 1]
 
 
-def describe_request(request: Body) -> str:
+def describe_request(request: StoreBody) -> str:
     """Describe a request, for example as "get('x')"."""
     return format_call(request.type, *arguments(request))
 
 
-def describe_reply(reply: Body) -> str:
+def describe_reply(reply: StoreBody) -> str:
     """Describe a reply, for example as "GetOk('a', 1)"."""
     is_entry = reply.type == "get_ok"
     return format_call(reply.name, reply.value, reply.version) if is_entry else reply.name
 
 
-def is_documented(request: Body, reply: Body) -> bool:
+def is_documented(request: StoreBody, reply: StoreBody) -> bool:
     """Return whether the handout has this kind of reply for this kind of request."""
     codes = {"get": (None, MISSING), "put": (None, MISSING, MISMATCH)}
     return reply.code in codes.get(request.type, ())
@@ -105,12 +105,12 @@ def _first_mistake(wire: Wire, excused: set[int]) -> Mistake | None:
     return None
 
 
-def _correct_reply(request: Body, puts: list[Call]) -> Body:
+def _correct_reply(request: StoreBody, puts: list[Call]) -> StoreBody:
     if request.type == "put" and request.version == len(puts):
-        return Body("put_ok")
+        return StoreBody("put_ok")
     if request.type == "get" and puts:
-        return Body("get_ok", value=puts[-1].body.value, version=len(puts))
-    return Body("error", code=MISMATCH if puts else MISSING)
+        return StoreBody("get_ok", value=puts[-1].body.value, version=len(puts))
+    return StoreBody("error", code=MISMATCH if puts else MISSING)
 
 
 def _server_history(wire: Wire, key: str, excused: set[int]) -> list[Operation]:
@@ -120,7 +120,7 @@ def _server_history(wire: Wire, key: str, excused: set[int]) -> list[Operation]:
     for call in wire.calls:
         request, number = call.body, call.message.number
         if call.arrived is not None and request.key == key and request.type in ("get", "put"):
-            reply = replies.get(number, Body())
+            reply = replies.get(number, StoreBody())
             if reply.code and number in excused:
                 continue
             result = (reply.value, reply.version) if reply.type == "get_ok" else None
@@ -129,7 +129,7 @@ def _server_history(wire: Wire, key: str, excused: set[int]) -> list[Operation]:
     return history
 
 
-def _explain(wire: Wire, call: Call, reply: Body, past: _Past) -> Mistake:
+def _explain(wire: Wire, call: Call, reply: StoreBody, past: _Past) -> Mistake:
     request = call.body
     rivals = [
         other
@@ -160,7 +160,7 @@ def _explain(wire: Wire, call: Call, reply: Body, past: _Past) -> Mistake:
     return Mistake(broken, proof, wire.server, call.answered)
 
 
-def _describe_earlier(wire: Wire, call: Call, wrong: Body, named: Call | None) -> str:
+def _describe_earlier(wire: Wire, call: Call, wrong: StoreBody, named: Call | None) -> str:
     """List the last requests before a wrong reply, except `named`, for the most similar key."""
     earlier = [*takewhile(lambda pair: pair[1] is not wrong, wire.replies)]
     keys, key = dict.fromkeys(other.body.key for other, _ in earlier), call.body.key
@@ -183,7 +183,7 @@ def _describe_earlier(wire: Wire, call: Call, wrong: Body, named: Call | None) -
     )
 
 
-def _broken_by_put(request: Body, reply: Body, past: _Past) -> Requirement:
+def _broken_by_put(request: StoreBody, reply: StoreBody, past: _Past) -> Requirement:
     if reply.code is not None and request.version != len(past.puts):
         # x is missing, and put('x', 'a', 1) -> PreconditionFailed instead of KeyDoesNotExist
         return req.RIGHT_REJECTION
@@ -193,7 +193,7 @@ def _broken_by_put(request: Body, reply: Body, past: _Past) -> Requirement:
     return req.INDEPENDENT_KEYS if is_confused else req.VERSION_CHECK
 
 
-def _broken_by_get(reply: Body, past: _Past) -> Requirement:
+def _broken_by_get(reply: StoreBody, past: _Past) -> Requirement:
     values = [put.body.value for put in past.puts]
     if reply.code is not None:
         # x was put, perhaps with the value '', and get('x') -> KeyDoesNotExist
@@ -218,7 +218,7 @@ def _broken_by_get(reply: Body, past: _Past) -> Requirement:
     return req.SAME_STRINGS
 
 
-def _describe_past(reply: Body, past: _Past) -> str:
+def _describe_past(reply: StoreBody, past: _Past) -> str:
     if not past.puts:
         return "although it had accepted no put of that key"
     value, version = past.puts[-1].body.value, len(past.puts)

@@ -24,13 +24,14 @@ from autograder.suites.support.clerks.versioned_clerk import (
     Clerk,
     Result,
 )
-from autograder.suites.support.explanations.wire import Wire, explain_failures, most_serious
+from autograder.suites.support.explanations.causes import explain_failures
 from autograder.suites.support.operations.rates import (
     first_gap,
     longest_gap,
     peak_per_second,
     send_times,
 )
+from autograder.suites.support.operations.wire import Wire, most_serious
 from autograder.suites.support.stores.fake_store import FakeStore
 from autograder.testkit import (
     Cluster,

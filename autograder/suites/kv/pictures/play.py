@@ -12,7 +12,7 @@ from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, colo
 from autograder.suites.kv.harness.store import start
 from autograder.suites.support.operations.requests import MISMATCH, MISSING
 from autograder.suites.support.pictures.store_game import StoreGame
-from autograder.suites.support.pictures.store_traffic import Exchange, StoreTraffic, key_table
+from autograder.suites.support.pictures.store_traffic import RoundTrip, StoreTraffic, key_table
 from autograder.testkit import Message
 
 _CLIENTS = {"c1": Place(0, 10, "left"), "c2": Place(0, 90, "left")}
@@ -102,7 +102,7 @@ class Game(StoreGame):
         self._store.check()
         self._store.audit_clerks()
 
-    def _on_reply(self, exchange: Exchange) -> None:
+    def _on_reply(self, exchange: RoundTrip) -> None:
         request, reply = exchange.request, exchange.reply
         assert reply is not None
         if reply.type == "put_ok":

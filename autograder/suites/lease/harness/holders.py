@@ -20,13 +20,8 @@ from autograder.suites.lock.harness import (
     last_acquire,
 )
 from autograder.suites.lock.requirements import REPLIES as REPLIES
-from autograder.suites.support.explanations.wire import (
-    Mistake,
-    Wire,
-    cites,
-    evidence_of,
-    explain_failures,
-)
+from autograder.suites.support.explanations.causes import cites, evidence_of, explain_failures
+from autograder.suites.support.operations.wire import Mistake, Wire
 from autograder.suites.support.stores.fake_store import FakeStore, all_late
 from autograder.testkit import Cluster, verify_at_end, within
 

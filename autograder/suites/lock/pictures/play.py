@@ -10,7 +10,7 @@ from autograder.play import game
 from autograder.play.goals import Goal
 from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color
 from autograder.suites.lock.harness import Client, start_resending
-from autograder.suites.support.pictures.store_traffic import Exchange, StoreTraffic, key_table
+from autograder.suites.support.pictures.store_traffic import RoundTrip, StoreTraffic, key_table
 from autograder.suites.support.stores.fake_store import Put
 from autograder.testkit import Message
 
@@ -178,7 +178,7 @@ class Game(game.Game):
             self._in_doubt.remove(client)
             self._reach("lost-reply")
 
-    def _on_reply(self, exchange: Exchange) -> None:
+    def _on_reply(self, exchange: RoundTrip) -> None:
         if exchange.reply and exchange.reply.type == "put_ok":
             put, writer = exchange.request, exchange.client
             look = _COLORS[writer]
@@ -189,7 +189,7 @@ class Game(game.Game):
                 Chip(f"put by {writer}", "more"),
             ]
 
-    def _on_receipt(self, exchange: Exchange) -> None:
+    def _on_receipt(self, exchange: RoundTrip) -> None:
         client, reply = exchange.client, exchange.reply
         assert reply is not None
         if writer := self._writers.get((exchange.request.key, reply.version)):

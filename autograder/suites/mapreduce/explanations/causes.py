@@ -16,7 +16,7 @@ from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.explanations import data, files, liveness, scheduling
 from autograder.suites.mapreduce.explanations.evidence import Evidence, Mistake
 from autograder.suites.mapreduce.explanations.protocol import REPORTS, describe
-from autograder.suites.support.explanations.wire import cites
+from autograder.suites.support.explanations.causes import cites
 from autograder.testkit import Failure, Kind, NodeFault, Requirement, Violation
 
 _Search = Callable[[Evidence], Iterator[Mistake]]

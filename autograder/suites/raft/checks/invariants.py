@@ -28,7 +28,7 @@ from autograder.suites.raft.harness.wire import (
     RequestVote,
     Vote,
 )
-from autograder.suites.support.explanations.wire import cites
+from autograder.suites.support.explanations.causes import cites
 from autograder.testkit import Cluster, Event, Message, NodeFault, Violation
 
 Place = tuple[int, int]  # an index and a term, which identify an entry in all logs

@@ -6,7 +6,7 @@ import asyncio
 from typing import Any
 
 from autograder.suites.support.clerks.fake_clerk import FakeClerk
-from autograder.suites.support.groups.fake_raft import FAKE_RAFT, Entry, Server, start_server
+from autograder.suites.support.groups.fake_raft import FAKE_RAFT, LogEntry, Server, start_server
 from autograder.suites.support.operations.pending import operation_name
 from autograder.suites.support.operations.requests import REPLY_LIMIT, Request
 from autograder.testkit import Cluster
@@ -30,7 +30,7 @@ class ManualGroup:
         self._clerks += 1
         return clerk_request(self.cluster, f"c{self._clerks}", server, name, *args)
 
-    async def take(self, server: Server, name: str, *args: Any) -> tuple[Request, Entry]:
+    async def take(self, server: Server, name: str, *args: Any) -> tuple[Request, LogEntry]:
         """Send a request to a leader, wait until it appends an entry, and return the request and entry."""
         before, request = len(server.appended), self.ask(server, name, *args)
         what = f"{server.id} appends an entry for {request.name}"

@@ -26,7 +26,7 @@ from autograder.suites.support.operations.requests import (
     describe,
     is_result,
 )
-from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testkit import Cluster, Requirement, Violation
 
 BYSTANDER = "bystander"  # the client of the gets whose results no test checks

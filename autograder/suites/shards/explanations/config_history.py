@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterator
 from contextlib import suppress
 from itertools import pairwise
+from typing import Any
 
 import msgspec
 
@@ -13,7 +14,7 @@ from autograder.cluster.runner.ending import failure_message
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.harness.configs import KEY, SHARDS, Config
-from autograder.suites.support.explanations.attempts import Body, message_name
+from autograder.suites.support.explanations.attempts import message_name
 from autograder.suites.support.operations.requests import RequestFailed
 from autograder.suites.support.stores.fake_store import FakeStore, HandledRequest, Put
 from autograder.testkit import Cluster, Kind, NodeFault, Requirement, Violation
@@ -76,7 +77,7 @@ def _blame(
     )
 
 
-def name_with_config(body: Body) -> str:
+def name_with_config(body: dict[str, Any]) -> str:
     """Name a request or a reply, with the configuration that it refers to or contains."""
     if "config" in body:
         return f"{body['type'].title()}(config={body['config']})"

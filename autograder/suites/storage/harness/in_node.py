@@ -20,7 +20,7 @@ from autograder.suites.storage.checks.conformance import (
     unexpected,
 )
 from autograder.suites.storage.checks.json_file import FILE, describe_content, is_json, problem_with
-from autograder.suites.support.explanations.wire import cites
+from autograder.suites.support.explanations.causes import cites
 from autograder.testkit import Cluster, FileAccess, Session, Violation
 from labs.node import RPCError
 

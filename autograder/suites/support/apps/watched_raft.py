@@ -16,7 +16,7 @@ require_json = load(f"{Path(__file__).parent}/watched_rsm.py:require_json")
 
 
 class Raft:
-    """A proxy for the student's Raft. `contracts.py` checks its reports.
+    """A proxy for the student's Raft. `own_layers/monitors.py` checks its reports.
 
     It is no subclass, because a Raft may call its own `submit` and `compact` in any way that it likes.
     """

@@ -20,7 +20,7 @@ Deposed = load("replicated/state.py:Deposed")
 class Log:
     """The `Log` of `shards/parts.py` on the student's `Rsm` and, unless `raft` is given, their Raft.
 
-    Commands and results carry an ID, so that `contracts.py` can tell equal ones apart.
+    Commands and results carry an ID, so that `own_layers/monitors.py` can tell equal ones apart.
     """
 
     def __init__(self, node: Node, machine: Any, raft: Any = None) -> None:

@@ -12,7 +12,7 @@ import msgspec
 from autograder.checkers import Operation
 from autograder.suites.support.operations.endpoints import attach_client
 from autograder.suites.support.operations.pending import operation_name
-from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testkit import Cluster, Member, NodeFault
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS

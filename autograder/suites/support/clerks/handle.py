@@ -12,7 +12,7 @@ from typing import Any
 from autograder.base.error_codes import error_name
 from autograder.suites.support.clerks.fake_clerk import FakeClerk
 from autograder.suites.support.operations.pending import operation_name, overdue
-from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testkit import Cluster, Member, Session, Violation
 from labs.node import CallTimeout, RPCError
 

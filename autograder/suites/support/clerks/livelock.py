@@ -5,7 +5,7 @@ from __future__ import annotations
 from autograder.suites.support.clerks.contract import PROMPT
 from autograder.suites.support.operations.pending import operation_name
 from autograder.suites.support.operations.requests import UNAVAILABLE
-from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testkit import Cluster, Event
 
 

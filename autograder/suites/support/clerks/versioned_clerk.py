@@ -10,7 +10,7 @@ from autograder.checkers.history import short
 from autograder.suites.support.clerks.fake_clerk import FakeClerk
 from autograder.suites.support.clerks.handle import ClerkHandle
 from autograder.suites.support.operations.pending import PendingOperation, operation_name, overdue
-from autograder.suites.support.stores.symptoms import Symptom
+from autograder.suites.support.operations.symptoms import Symptom
 from autograder.testkit import Cluster, Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError
 

@@ -1,1 +1,1 @@
-"""The requests and replies of a failed run, as evidence for the store labs' explanations."""
+"""The evidence and the blame that several labs give for a failed run."""

@@ -10,12 +10,11 @@ from autograder.checkers import Operation
 from autograder.suites.support.operations.requests import OK, describe
 from autograder.testkit import Cluster, Message
 
-Body = dict[str, Any]
 _MAX_LINES = 5
 _SLOW_REPLY, _LONG_PAUSE = 50_000, 500_000  # microseconds
 
 
-def message_name(body: Body) -> str:
+def message_name(body: dict[str, Any]) -> str:
     """Return the type and number of a request, or the status of a reply."""
     if "in_reply_to" in body:
         return describe(body.get("code", OK))
@@ -23,7 +22,7 @@ def message_name(body: Body) -> str:
 
 
 def describe_attempts(
-    cluster: Cluster, operation: Operation, name: Callable[[Body], str] = message_name
+    cluster: Cluster, operation: Operation, name: Callable[[dict[str, Any]], str] = message_name
 ) -> str:
     """List an operation's requests. If there are many, those with equal replies share a line."""
     others = {  # the operations of other clerks in the same process

@@ -3,22 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple
+from typing import Any
 
 from autograder.checkers import Operation
 from autograder.suites.support.operations.pending import operation_name
+from autograder.suites.support.operations.requests import Route
 from autograder.testkit import Cluster, Event, Message
 from labs.node import KeyDoesNotExist, PreconditionFailed
 
 _STEPPED_DOWN = "following", "resigned"
-
-
-class Route(NamedTuple):
-    """The sender and the recipient of a scripted request, and the trace's length when it began."""
-
-    client: str
-    server: str
-    position: int
 
 
 @dataclass

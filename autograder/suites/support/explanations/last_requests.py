@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 
 from autograder.checkers import Operation
-from autograder.suites.support.explanations.wire import Call, Wire
+from autograder.suites.support.operations.wire import Call, Wire
 
 _MAX_LINES = 4
 _SILENCE = 300_000  # microseconds without a request that a message mentions

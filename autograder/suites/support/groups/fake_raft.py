@@ -44,7 +44,7 @@ class Snapshot(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Entry:
+class LogEntry:
     """A command in the log."""
 
     index: int
@@ -77,7 +77,7 @@ class Server:
     def __init__(self, cluster: Cluster, member: Member) -> None:
         self.id = member.id
         self.member = member
-        self.appended: list[Entry] = []
+        self.appended: list[LogEntry] = []
         self.snapshots: list[Snapshot] = []
         self.saved = Snapshot(0, "")
         self.applied: int | None = 0
@@ -104,7 +104,7 @@ class Server:
             case ["committed", index, _, _]:
                 self.applied = index
             case ["submitted", index, term, command]:
-                self.appended.append(Entry(index, term, command))
+                self.appended.append(LogEntry(index, term, command))
                 self._notify()
             case ["began", index]:
                 self.applied = index
@@ -165,7 +165,7 @@ class Server:
                 at_fault=self.id,
             ) from None
 
-    def catch_up_orders(self, log: Sequence[Entry]) -> list[Step]:
+    def catch_up_orders(self, log: Sequence[LogEntry]) -> list[Step]:
         """Return the instructions for `order` that apply the entries of `log` that are not yet applied."""
         return apply_after(log, self.applied or 0)
 
@@ -177,12 +177,12 @@ class Server:
         """Make the server a follower in this term."""
         await self.order(("follow", term))
 
-    async def commit(self, *entries: Entry) -> None:
+    async def commit(self, *entries: LogEntry) -> None:
         """Make the server apply these entries, with none of its other tasks running in between."""
         await self.order(*(entry.applied for entry in entries))
 
 
-def apply_after(log: Sequence[Entry], index: int) -> list[Step]:
+def apply_after(log: Sequence[LogEntry], index: int) -> list[Step]:
     """Return the instructions for `Server.order` that apply the entries of `log` after `index`."""
     first = bisect_right(log, index, key=lambda entry: entry.index)
     return [entry.applied for entry in log[first:]]

@@ -13,7 +13,7 @@ from contextlib import suppress
 from itertools import count
 from typing import Any
 
-from autograder.suites.support.groups.fake_raft import Entry, Server, Step, start_server
+from autograder.suites.support.groups.fake_raft import LogEntry, Server, Step, start_server
 from autograder.suites.support.operations.requests import (
     REPLY_LIMIT,
     Outcome,
@@ -47,7 +47,7 @@ class ScriptedGroup(ABC):
         self.servers: list[Server] = []
         self.leader: Server
         self.term = self.last = 0
-        self.log: list[Entry] = []
+        self.log: list[LogEntry] = []
         self._program, self._names, self._options = program, names, options
         self._keys = count(1)
         self._unlogged: set[Request] = set()  # those for which `send` saw no entry
@@ -126,7 +126,7 @@ class ScriptedGroup(ABC):
     # ---- the log ---------------------------------------------------------------------------------
 
     @property
-    def uncommitted(self) -> list[Entry]:
+    def uncommitted(self) -> list[LogEntry]:
         """The entries that the leader has appended in this term and that are not committed."""
         appended = self.leader.appended
         return [entry for entry in appended if entry.term == self.term and entry.index > self.last]

@@ -11,7 +11,7 @@ from collections.abc import Coroutine, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from autograder.suites.support.groups.fake_raft import Entry, Server, Step, apply_after
+from autograder.suites.support.groups.fake_raft import LogEntry, Server, Step, apply_after
 from autograder.suites.support.groups.group import Group
 from autograder.testkit import Cluster, SessionLost, within
 
@@ -35,7 +35,7 @@ class SimulatedGroup(Group):
         self._partitioned: set[Server] = set()  # the servers that cannot reach a majority
         self._leading = asyncio.Event()
         self._term = 0
-        self._log: list[Entry] = []  # the committed entries, without no-ops
+        self._log: list[LogEntry] = []  # the committed entries, without no-ops
         self._last = 0  # the last committed index
         self._claimed_terms: dict[Server, int] = {}  # the term that each server believes it leads
         self._changed = asyncio.Event()  # set when a server's state changes
@@ -58,7 +58,7 @@ class SimulatedGroup(Group):
         return reachable if 2 * len(reachable) > len(self.servers) else []
 
     @property
-    def committed(self) -> Sequence[Entry]:
+    def committed(self) -> Sequence[LogEntry]:
         """The committed entries, without no-ops."""
         return self._log
 

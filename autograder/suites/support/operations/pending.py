@@ -9,7 +9,7 @@ from typing import Any, Unpack
 from autograder.checkers import Operation
 from autograder.checkers.history import format_call
 from autograder.cluster.runner.violation import Facts
-from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testkit import Requirement, Violation
 
 

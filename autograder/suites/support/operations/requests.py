@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any, Self
+from typing import Any, NamedTuple, Self
 
 from autograder.base import error_codes
 from autograder.base.error_codes import error_name
 from autograder.checkers.history import short
 from autograder.cluster.client import Client
-from autograder.suites.support.explanations.exchanges import Route
 from autograder.suites.support.operations.pending import PendingOperation, operation_name, overdue
 from autograder.testkit import Cluster, Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
@@ -25,6 +24,14 @@ OLD_REQUEST, DEPOSED = error_codes.OLD_REQUEST, error_codes.DEPOSED
 WRONG_GROUP = error_codes.WRONG_GROUP
 TIMEOUT = -1  # replaces the code of `CallTimeout`, which is 0 and would equal `OK`
 _NAMES = {OK: "ok", TIMEOUT: "CallTimeout"}
+
+
+class Route(NamedTuple):
+    """The sender and the recipient of a scripted request, and the trace's length when it began."""
+
+    client: str
+    server: str
+    position: int
 
 
 def describe(outcome: Outcome) -> str:

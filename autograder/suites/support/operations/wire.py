@@ -1,31 +1,21 @@
-"""The requests and replies of a failed run, from which the store labs find the program at fault."""
+"""The requests and replies of a run with one store, and the record of a mistake among them."""
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
-from itertools import accumulate
 from typing import NamedTuple
 
 import msgspec
 
 from autograder.base.error_codes import error_name
 from autograder.checkers import Operation
-from autograder.cluster.runner.violation import (
-    cited_requirement,
-    mistake_then_symptom,
-    record_of,
-    timed_out,
-)
-from autograder.testkit import Cluster, Kind, Message, NodeFault, Requirement, Violation
+from autograder.testkit import Cluster, Kind, Message, Requirement, Violation
 from labs.node.messages import DECODE_ERRORS
 
-_PROMPT, _SLOW, _SILENT = 1_000, 10_000, 4_000_000  # microseconds that a server takes to reply
-_NOTABLE = 100  # microseconds from which a message lists a phase of an operation
 
-
-class Body(msgspec.Struct, frozen=True):
+class StoreBody(msgspec.Struct, frozen=True):
     """The fields of any request or reply of a store. A malformed message has the type ""."""
 
     type: str = ""
@@ -46,7 +36,7 @@ class Body(msgspec.Struct, frozen=True):
 
 
 class _Envelope(msgspec.Struct):
-    body: Body
+    body: StoreBody
 
 
 @dataclass
@@ -63,12 +53,12 @@ class Call:
     """
 
     message: Message
-    body: Body
+    body: StoreBody
     sent: int
     operation: Operation | None
     arrived: int | None = None
     answered: int | None = None
-    received: list[tuple[int, Body]] = field(default_factory=list)
+    received: list[tuple[int, StoreBody]] = field(default_factory=list)
     lost: bool = False
     error_text: str = ""
 
@@ -77,7 +67,7 @@ class Call:
         """The ID of the client, or else that of its process."""
         return self.operation.client if self.operation else self.message.src
 
-    def reply_during(self, operation: Operation) -> Body | None:
+    def reply_during(self, operation: Operation) -> StoreBody | None:
         """Return the first reply that arrived while an operation was pending."""
         return next((body for now, body in self.received if is_pending(operation, now)), None)
 
@@ -127,7 +117,7 @@ class Wire:
         self.cluster = cluster
         self.server = server
         self.calls: list[Call] = []
-        self.replies: list[tuple[Call, Body]] = []
+        self.replies: list[tuple[Call, StoreBody]] = []
         self._by_id: dict[tuple[str, int | None], Call] = {}
         self._by_number: dict[int, Call] = {}
         for event in cluster.trace.events:
@@ -164,118 +154,15 @@ class Wire:
         last = bisect_right(self.calls, end, key=lambda call: call.sent)
         return [call for call in self.calls[first:last] if call.message.src == operation.node]
 
-    def blame_delay(self, for_clerk: Requirement, for_server: Requirement, clerk: str) -> Mistake:
-        """Blame a delay on the clerk if the server was prompt, or on a server that was slow unprovoked."""
-        delays = sorted(
-            (call.answered or self.cluster.engine.now) - call.arrived
-            for call in self.calls
-            if call.arrived is not None and call.message.msg_id is not None
-            if call.message.dest == self.server
-        )
-        if not delays or delays[-1] <= _PROMPT:
-            return Mistake(for_clerk, at_fault=clerk)
-        is_slow = delays[-1] > _SILENT or delays[len(delays) * 3 // 4] > _SLOW
-        faults = [e for e in self.cluster.trace.events if e.kind in ("pause", "resume", "slow")]
-        if faults and faults[-1].kind == "resume":
-            waiting = (
-                max(c.arrived, faults[-1].now) for c in self.calls if c.arrived and not c.answered
-            )
-            is_slow, faults = (
-                any(self.cluster.engine.now - since > _SILENT for since in waiting),
-                [],
-            )
-        if not is_slow or faults:
-            return Mistake(for_clerk)
-        proof = f"{self.server} left a request without a reply for {delays[-1] / 1e6:.3f} s."
-        return Mistake(for_server, proof, self.server)
 
-    def blame_pace(self, for_clerk: Requirement, for_server: Requirement) -> Mistake:
-        """Blame a low throughput like a delay, and show where a typical slow operation spent its time."""
-        ended = sorted((o for o in self.cluster.history if o.returned is not None), key=_duration)
-        if not ended:
-            return self.blame_delay(for_clerk, for_server, "")
-        totals = [*accumulate(map(_duration, ended))]
-        typical = ended[bisect_left(totals, totals[-1] / 2)]
-        names = sorted({operation.name for operation in ended})
-        times = {name: [_duration(o) for o in ended if o.name == name] for name in names}
-        means = ", ".join(f"{name} {_ms(sum(ts) / len(ts))}" for name, ts in times.items())
-        proof = (
-            f"Mean times in the whole run: {means}. For example, {typical.client}'s {typical} took "
-            f"{_ms(_duration(typical))}{self._phases(typical)}."
-        )
-        return self.blame_delay(for_clerk, for_server, typical.client)._replace(proof=proof)
-
-    def _phases(self, operation: Operation) -> str:
-        calls = [call for call in self.calls if call.operation is operation]
-        if not (answered := [call for call in calls if call.reply_during(operation)]):
-            return ""
-        last = answered[-1]
-        received, at_server = last.received[0][0], (last.answered or 0) - (last.arrived or 0)
-        retry = f"request {calls.index(last) + 1} ({last.body.name})"
-        phases = {
-            "in the clerk before its first request": calls[0].sent - operation.invoked,
-            f"from request 1 ({calls[0].body.name}) to {retry}": last.sent - calls[0].sent,
-            "in the network": received - last.sent - at_server,
-            "at the server": at_server,
-            "in the clerk after the reply": (operation.returned or 0) - received,
-        }
-        shown = (f"{_ms(time)} {phase}" for phase, time in phases.items() if time >= _NOTABLE)
-        return f": {', '.join(shown)}"
-
-
-def _duration(operation: Operation) -> int:
-    return (operation.returned or 0) - operation.invoked
-
-
-def _ms(microseconds: float) -> str:
-    return f"{microseconds / 1000:.1f} ms"
-
-
-def decode_body(message: Message) -> Body:
+def decode_body(message: Message) -> StoreBody:
     """Return the fields of a request or a reply."""
     try:
         return msgspec.json.decode(message.line, type=_Envelope).body
     except DECODE_ERRORS:
-        return Body()
+        return StoreBody()
 
 
 def is_pending(operation: Operation, now: int) -> bool:
     """Return whether an operation was in progress at a time in microseconds."""
     return operation.invoked <= now and (operation.returned is None or now <= operation.returned)
-
-
-def evidence_of(error: Exception) -> tuple[Operation, ...]:
-    """Return the operations that a failed check has highlighted."""
-    return error.evidence if isinstance(error, Violation) else ()
-
-
-def cites(error: Exception, *requirements: Requirement) -> Requirement | None:
-    """Return the requirement that a failed check has cited, if it is among `requirements`."""
-    cited = cited_requirement(error)
-    return next((each for each in requirements if cited and each.identity == cited.identity), None)
-
-
-def explain_failures(
-    cluster: Cluster, server: str, find: Callable[[Wire, Exception], Mistake | None]
-) -> Callable[[Exception], Exception | None]:
-    """Install and return a diagnosis that reports the mistake that `find` sees behind a failure."""
-
-    def explain(error: Exception) -> Exception | None:
-        is_check = isinstance(error, AssertionError if record_of(error) else Violation)
-        if isinstance(error, NodeFault) or not (is_check or timed_out(error)):
-            return None
-        if (mistake := find(Wire(cluster, server), error)) is None:
-            return None
-        evidence = evidence_of(error)
-        sentence = str(error) if mistake.proof in str(error) else f"{error}\n{mistake.proof}"
-        is_indirect = mistake.leads or not (evidence or cites(error, mistake.requirement))
-        is_context = timed_out(error) and not (mistake.at_fault or mistake.leads)
-        if is_indirect and not is_context and mistake.proof not in str(error):
-            sentence = mistake_then_symptom(mistake.proof, error)
-        involved = [*(operation.client for operation in evidence), server]
-        return mistake.requirement.broken(
-            sentence, evidence, at_fault=mistake.at_fault, involved=involved, moment=mistake.moment
-        )
-
-    cluster.trace.diagnoses.append(explain)
-    return explain

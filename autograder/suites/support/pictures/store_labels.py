@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from autograder.base.wording import format_value
 from autograder.play.picture import Label
-from autograder.suites.support.explanations.wire import Body
+from autograder.suites.support.operations.wire import StoreBody
 
 _LONGEST_WORD = 6  # characters of a key or value on a traveling message
 
@@ -14,7 +14,7 @@ def pair(key: object, value: object) -> str:
     return f"{format_value(key)}={format_value(value)}"
 
 
-def label_of(body: Body, attempt: int = 1, is_routine: bool = False) -> Label | None:
+def label_of(body: StoreBody, attempt: int = 1, is_routine: bool = False) -> Label | None:
     """Return the label of a get, a put or a reply to one, or None for any other message."""
     if body.type in ("get", "put"):
         text, description = _describe_request(body)
@@ -29,7 +29,7 @@ def label_of(body: Body, attempt: int = 1, is_routine: bool = False) -> Label | 
     return None if body.code is None else Label(body.name, body.name, "refusal", is_routine)
 
 
-def _describe_request(request: Body) -> tuple[str, str]:
+def _describe_request(request: StoreBody) -> tuple[str, str]:
     if request.type == "get":
         return f"get {_word(request.key, 8)}", f"get {format_value(request.key)}"
     key = f"{_word(request.key)}=" if len(request.key) <= _LONGEST_WORD else ""

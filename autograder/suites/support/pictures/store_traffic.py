@@ -15,7 +15,7 @@ from autograder.base.wording import counted, format_value
 from autograder.checkers import MAYBE
 from autograder.play.game import Game
 from autograder.play.picture import Chip, Label, Row
-from autograder.suites.support.explanations.wire import Body, decode_body
+from autograder.suites.support.operations.wire import StoreBody, decode_body
 from autograder.suites.support.pictures.store_labels import label_of
 from autograder.testkit import Event, Message
 
@@ -38,20 +38,20 @@ class CallTraffic:
     lost_request: bool = False
     lost_reply: bool = False
     is_applied: bool = False
-    replies: dict[Body, set[Body]] = field(default_factory=dict)
-    unanswered: Exchange | None = None
+    replies: dict[StoreBody, set[StoreBody]] = field(default_factory=dict)
+    unanswered: RoundTrip | None = None
 
 
 @dataclass
-class Exchange:
+class RoundTrip:
     """A request, and its reply once the store has sent one. A retry's `attempt` is above 1."""
 
     client: str
     call: CallTraffic
-    request: Body
+    request: StoreBody
     attempt: int
     is_routine: bool
-    reply: Body | None = None
+    reply: StoreBody | None = None
 
 
 class StoreTraffic:
@@ -73,18 +73,18 @@ class StoreTraffic:
         self, game: Game, say: Callable[[str, str], None], store: str, clients: Mapping[str, str]
     ) -> None:
         self.calls: dict[str, CallTraffic] = defaultdict(CallTraffic)
-        self.on_reply: Callable[[Exchange], None] = lambda _: None
-        self.on_receipt: Callable[[Exchange], None] = lambda _: None
+        self.on_reply: Callable[[RoundTrip], None] = lambda _: None
+        self.on_receipt: Callable[[RoundTrip], None] = lambda _: None
         self._game, self._say, self._store, self._clients = game, say, store, clients
-        self._by_id: dict[tuple[str, int | None], Exchange] = {}
-        self._by_number: dict[int, Exchange] = {}
+        self._by_id: dict[tuple[str, int | None], RoundTrip] = {}
+        self._by_number: dict[int, RoundTrip] = {}
         game.cluster.trace.watchers.append(self._follow)
 
     def label(self, message: Message) -> Label | None:
         """Return the label of a get, a put or a reply to one."""
         if (exchange := self._by_number.get(message.number)) is None:
             return None
-        body = exchange.request if message.in_reply_to is None else exchange.reply or Body()
+        body = exchange.request if message.in_reply_to is None else exchange.reply or StoreBody()
         return label_of(body, exchange.attempt, exchange.is_routine)
 
     def _follow(self, event: Event) -> None:
@@ -107,7 +107,7 @@ class StoreTraffic:
         last = call.unanswered
         attempt = last.attempt + 1 if last and last.request == request else 1
         is_routine = request in call.replies if attempt == 1 else attempt > _SHOWN_ATTEMPTS
-        exchange = call.unanswered = Exchange(client, call, request, attempt, is_routine)
+        exchange = call.unanswered = RoundTrip(client, call, request, attempt, is_routine)
         self._by_id[message.src, message.msg_id] = self._by_number[message.number] = exchange
         if attempt > 1 and not is_routine:
             self._say(f"{client} has no reply, so it sends the {request.type} again", "")
@@ -129,7 +129,7 @@ class StoreTraffic:
             self._narrate_put(exchange, reply)
         self.on_reply(exchange)
 
-    def _narrate_put(self, exchange: Exchange, reply: Body) -> None:
+    def _narrate_put(self, exchange: RoundTrip, reply: StoreBody) -> None:
         put = f"{exchange.client}'s {'put' if exchange.attempt == 1 else 'retry'}"
         if reply.type == "put_ok":
             self._say(f"{self._store} applies {put}", "good")
@@ -138,7 +138,7 @@ class StoreTraffic:
         elif reply.code is not None:
             self._say(f"{self._store} rejects {put} with {reply.name}", "bad")
 
-    def _receive(self, exchange: Exchange, reply: Body) -> None:
+    def _receive(self, exchange: RoundTrip, reply: StoreBody) -> None:
         call = exchange.call
         if call.unanswered and call.unanswered.request == exchange.request:
             call.unanswered = None
@@ -150,7 +150,7 @@ class StoreTraffic:
             self.on_receipt(exchange)
         call.replies.setdefault(exchange.request, set()).add(reply)
 
-    def _lose(self, message: Message, exchange: Exchange) -> None:
+    def _lose(self, message: Message, exchange: RoundTrip) -> None:
         recipient = self._game.cluster.members.get(message.dest)
         if recipient and not recipient.running:
             return

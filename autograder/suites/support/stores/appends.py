@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from autograder.checkers import Operation
 from autograder.checkers.history import short
-from autograder.suites.support.stores.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 
 _TERMINATOR = ";"  # ends each appended string, and appears nowhere else in it
 

@@ -19,7 +19,7 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from autograder.base.wording import format_value
-from autograder.suites.support.groups.fake_raft import Entry
+from autograder.suites.support.groups.fake_raft import LogEntry
 from autograder.suites.support.pictures.open_requests import Received
 from autograder.suites.support.pictures.store_labels import pair
 
@@ -41,19 +41,19 @@ class Commands:
 
     def __init__(self) -> None:
         self._commands: dict[tuple[int, int], Command] = {}  # by index and term
-        self._entries: dict[Received, Entry] = {}
+        self._entries: dict[Received, LogEntry] = {}
         # For a request without an entry, each unknown entry since it arrived, and whether it was alone.
-        self._unknown: dict[Received, list[tuple[Entry, bool]]] = {}
+        self._unknown: dict[Received, list[tuple[LogEntry, bool]]] = {}
 
-    def of(self, entry: Entry) -> Command | None:
+    def of(self, entry: LogEntry) -> Command | None:
         """Return the meaning of an entry, or None if it is unknown."""
         return self._commands.get((entry.index, entry.term))
 
-    def entry_of(self, request: Received) -> Entry | None:
+    def entry_of(self, request: Received) -> LogEntry | None:
         """Return the entry that a request has caused, if it is known."""
         return self._entries.get(request)
 
-    def on_append(self, entry: Entry, handling: Sequence[Received]) -> None:
+    def on_append(self, entry: LogEntry, handling: Sequence[Received]) -> None:
         """Note an entry of a leader that is handling these requests."""
         waiting = {
             request: command
@@ -76,7 +76,7 @@ class Commands:
                 return True
         return False
 
-    def _tie(self, entry: Entry, request: Received, command: Command) -> None:
+    def _tie(self, entry: LogEntry, request: Received, command: Command) -> None:
         self._commands[entry.index, entry.term], self._entries[request] = command, entry
 
 

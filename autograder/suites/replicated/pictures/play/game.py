@@ -12,8 +12,8 @@ from autograder.play.recording import Pace
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.harness.group import CLERK, start_group
 from autograder.suites.replicated.pictures.play.replicas import Replicas
-from autograder.suites.support.explanations.wire import decode_body
 from autograder.suites.support.groups.simulated_group import SimulatedGroup
+from autograder.suites.support.operations.wire import decode_body
 from autograder.suites.support.pictures.games import GroupGame
 from autograder.suites.support.pictures.store_game import StoreGame
 from autograder.suites.support.pictures.store_labels import label_of

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from autograder.base.sanitize import line
 from autograder.play.picture import Chip, Row, color, latest
 from autograder.suites.replicated.pictures.play.commands import Commands, command_in
-from autograder.suites.support.groups.fake_raft import Entry, Server
+from autograder.suites.support.groups.fake_raft import LogEntry, Server
 from autograder.suites.support.groups.simulated_group import SimulatedGroup
 from autograder.suites.support.operations.requests import MISMATCH, MISSING
 from autograder.suites.support.pictures.open_requests import OpenRequests, Received
@@ -42,18 +42,18 @@ class Replica:
     def __init__(self, server: Server, commands: Commands) -> None:
         self.server, self._commands = server, commands
         self.stored = 0
-        self.uncommitted: list[Entry] = []
+        self.uncommitted: list[LogEntry] = []
         self.forget()
 
     def forget(self) -> None:
         """Note that the server has lost its memory."""
         self.values: dict[str, tuple[str, int]] = {}
         self.confirmed: set[str] = set()
-        self.applied: list[Entry] = []
+        self.applied: list[LogEntry] = []
         self.applied_at: list[int] = []
         self.replies: list[tuple[Received, Message]] = []
 
-    def apply(self, entry: Entry, now: int) -> None:
+    def apply(self, entry: LogEntry, now: int) -> None:
         """Note that the server has applied an entry."""
         self.applied.append(entry)
         self.applied_at.append(now)
@@ -66,7 +66,7 @@ class Replica:
         for entry in self.applied:
             self._execute(entry)
 
-    def _execute(self, entry: Entry) -> None:
+    def _execute(self, entry: LogEntry) -> None:
         if (command := self._commands.of(entry)) is None:
             self.confirmed.clear()
         elif command.value is not None:
@@ -139,12 +139,12 @@ class Replicas:
     def _on_report(self, replica: Replica, event: Event) -> None:
         match event.notification:
             case ["submitted", index, term, command]:
-                entry = Entry(index, term, command)
+                entry = LogEntry(index, term, command)
                 self._commands.on_append(entry, self._requests.at(event.node))
                 replica.uncommitted.append(entry)
                 self._say(f"{event.node} appends {self._name(entry)} at index {index}", "")
             case ["committed", index, term, command]:
-                replica.apply(Entry(index, term, command), event.now)
+                replica.apply(LogEntry(index, term, command), event.now)
             case ["installed", index]:  # only if the program takes snapshots although it need not
                 replica.forget()
                 for entry in self._log_until(index, index):
@@ -210,12 +210,12 @@ class Replicas:
                 what = self._name(lost[0]) if len(lost) == 1 else _indexes(lost)
                 self._say(f"{id} discards {what}, which never committed", "bad")
 
-    def _log_until(self, index: int, number: int) -> list[Entry]:
+    def _log_until(self, index: int, number: int) -> list[LogEntry]:
         """Return the last `number` committed entries up to an index."""
         end = bisect_right(self._group.committed, index, key=lambda entry: entry.index)
         return [*self._group.committed[max(0, end - number) : end]]
 
-    def _name(self, entry: Entry) -> str:
+    def _name(self, entry: LogEntry) -> str:
         command = self._commands.of(entry)
         return line(str(command), 2 * _MAX_CHIP) if command else "a command"
 
@@ -242,7 +242,7 @@ class Replicas:
             yield self._entry_chip(replica, entry)
             previous = entry.index
 
-    def _entry_chip(self, replica: Replica, entry: Entry) -> Chip:
+    def _entry_chip(self, replica: Replica, entry: LogEntry) -> Chip:
         look, state = "open", "not committed"
         if replica.applied and entry.index <= replica.applied[-1].index:
             look, state = "done", "applied"
@@ -263,6 +263,6 @@ def _value_chips(replica: Replica) -> Iterator[Chip]:
         yield Chip(line(pair(key, value), _MAX_CHIP), look, title=title)
 
 
-def _indexes(entries: Sequence[Entry]) -> str:
+def _indexes(entries: Sequence[LogEntry]) -> str:
     first, last = entries[0].index, entries[-1].index
     return f"index {first}" if first == last else f"indexes {first} to {last}"

@@ -8,7 +8,7 @@ import msgspec
 
 from autograder.play.picture import Label
 from autograder.suites.shards.harness.configs import Config
-from autograder.suites.support.explanations.wire import decode_body
+from autograder.suites.support.operations.wire import decode_body
 from autograder.suites.support.pictures.store_labels import label_of
 from autograder.testkit import Message
 
