@@ -2,7 +2,7 @@
 
 | Package | Contents |
 |---|---|
-| `operations` | an operation with a deadline, the checks of its outcome, and the messages that belong to it |
+| `operations` | an operation with a deadline, the checks of its outcome, and its messages |
 | `clerks` | handles for a clerk, fake clerks, and the contract and walk that clerks share |
 | `stores` | the fake store, the stores' models, and the walk and checks that their servers share |
 | `groups` | replica groups on the fake Raft or the fake log, with manual or automatic elections |
