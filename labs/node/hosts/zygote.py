@@ -67,6 +67,17 @@ def disable_huge_pages() -> None:
         pass
 
 
+def release_free_heap() -> None:
+    """Return the heap's free pages to the system, so that a node's growth into them is measured.
+
+    Without cached bytecode, compiling the preloaded modules leaves enough of them to hide a leak.
+    """
+    try:
+        libc().malloc_trim(0)
+    except (OSError, AttributeError):  # only glibc has this function
+        pass
+
+
 def raise_oom_score() -> None:
     """Make the kernel kill a node instead of the autograder if the machine runs out of memory."""
     try:
@@ -225,6 +236,7 @@ def main() -> None:
         if chosen >= 0:
             prepare(confinements[chosen])
         sys.modules[_CHILD_MAIN].prepare_zygote()
+        release_free_heap()
         link.send(ANSWER.pack(chosen))
     except (BrokenPipeError, ChannelClosed):  # the cluster has exited
         link.close()

@@ -1,0 +1,27 @@
+"""A leak is found even where Python may not cache bytecode, as in many containers."""
+
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from autograder.base.catalog import REPOSITORY
+from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
+
+RUN = """
+from autograder.testing import run_test, suite_of
+print(run_test(suite_of("exactly_once")["test_memory_of_many_operations"], "root").seen)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="only glibc returns its free heap on request")
+def test_the_heap_that_compiling_has_freed_hides_no_leak(tmp_path: Path) -> None:
+    for name in ("autograder", "labs"):
+        shutil.copytree(REPOSITORY / name, tmp_path / name, ignore=shutil.ignore_patterns("*.pyc"))
+    apply(read(HERE / "exactly_once/numbers_without_gaps.toml"), SOLUTIONS, tmp_path / "root")
+    command = [sys.executable, "-B", "-c", RUN]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=True)
+    assert "the server's memory grew by" in done.stdout
