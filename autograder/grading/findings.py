@@ -11,7 +11,7 @@ import pytest
 
 from autograder.base.failure import Failure, Kind
 from autograder.base.verdict import PROPERTY, AuditFinding, TestVerdict, Verdict
-from autograder.cluster.runner.message_parts import parts_of
+from autograder.cluster.runner.failure_parts import parts_of
 from autograder.report.failure_text import format_failure
 
 BINDING_PROPERTY = "binding"  # marks an optional test whose failure fails pytest

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 
 from autograder.base.sanitize import line
 from autograder.base.verdict import TestVerdict
-from autograder.cluster.runner.message_parts import parts_of
+from autograder.cluster.runner.failure_parts import parts_of
 from autograder.report.code_text import excerpt_of, fit_excerpt
 from autograder.report.failure_text import split_fields, stack_fields
 from autograder.report.summary import (

@@ -6,7 +6,7 @@ from autograder.base.failure import Kind, case_prefix
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.base.verdict import NOT_ATTEMPTED, LabVerdict, RunStatus, TestVerdict, Verdict
 from autograder.base.wording import counted
-from autograder.cluster.runner.message_parts import stub_place
+from autograder.cluster.runner.failure_parts import stub_place
 from autograder.cluster.sandbox import SANDBOX_LEVELS
 from autograder.report.rule_status import finding_lines, rule_label
 

@@ -24,7 +24,7 @@ from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import parse_plan
 from autograder.cluster.runner.discovery import locate_test, suite_of
-from autograder.cluster.runner.message_parts import parts_of
+from autograder.cluster.runner.failure_parts import parts_of
 from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.recording import DIFFERS
 from autograder.cluster.runner.runs import Runner

@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from autograder.base.failure import Failure, Kind
-from autograder.cluster.runner.message_parts import parts_of
+from autograder.cluster.runner.failure_parts import parts_of
 from autograder.cluster.runner.variants import Test
 from autograder.report.diagram import Diagram, Scene, draw
 from autograder.report.events.lanes import readable_names

@@ -28,9 +28,9 @@ from autograder.cluster.hosts.machine import trouble_behind
 from autograder.cluster.runner.audits import Subject
 from autograder.cluster.runner.diagnosis import diagnose
 from autograder.cluster.runner.excerpt import PYTEST_HINT, excerpt
+from autograder.cluster.runner.failure_parts import parts_of, sanitized
 from autograder.cluster.runner.final_checks import wants_final_checks
 from autograder.cluster.runner.machine_trouble import describe_trouble
-from autograder.cluster.runner.message_parts import parts_of, sanitized
 from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed, is_timeout
 from autograder.cluster.runner.tracebacks import sanitized_chain
 from autograder.cluster.runner.variants import Test

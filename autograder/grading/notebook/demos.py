@@ -12,7 +12,7 @@ from autograder.base.sanitize import block, line
 from autograder.base.verdict import Verdict
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
-from autograder.cluster.runner.message_parts import parts_of
+from autograder.cluster.runner.failure_parts import parts_of
 from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.settings import Settings

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.message_parts import parts_of
+from autograder.cluster.runner.failure_parts import parts_of
 from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.states import States
 from autograder.report.events.blame import relevant_nodes

@@ -18,7 +18,7 @@ from autograder.base.sanitize import (
     script_json,
 )
 from autograder.base.verdict import Verdict
-from autograder.cluster.runner.message_parts import parts_of
+from autograder.cluster.runner.failure_parts import parts_of
 from autograder.report.diagram_input import Scene, cause_fields
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Cell

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from autograder.services.store import legacy
+from autograder.services.store import journal_format_1
 from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
 from autograder.services.store.identity import FILE as IDENTITY
 from autograder.services.store.identity import Identity, read_identity
@@ -83,9 +83,9 @@ def check_directory(directory: Path, requested: Identity, new_addresses: bool = 
         with journal_errors(directory):
             records = journal_module().parse(data).records
     if stored is None:
-        legacy.check_adoption(records, requested, directory)
+        journal_format_1.check_adoption(records, requested, directory)
     if is_legacy:  # written by an older version, which does not maintain the watermark
-        legacy.check_records(records)
+        journal_format_1.check_records(records)
         log.info(
             "%s has no checksums yet, so earlier changes to values cannot be detected", JOURNAL
         )
