@@ -21,9 +21,9 @@ from autograder.grading.source_text import defined_names, main_definition, norma
 GENERATED_ID = re.compile(r"figure|(?:code|markdown|file|check|rules|hints)-\w+")  # of a cell
 SAVED_WORK_DIR = "saved-work"  # beside labs/
 _LIBRARY = "node"
-_SHARED_FILES = frozenset(
-    {"DEBUGGING.md", "LIMITS.md", "README.md", "__init__.py", "_compat.py", "py.typed"}
-) | {FINGERPRINTS_FILE}
+_SHARED_FILES = frozenset({"DEBUGGING.md", "LIMITS.md", "README.md", "__init__.py", "py.typed"}) | {
+    FINGERPRINTS_FILE
+}
 
 
 def files_from_solution(lab: Lab) -> list[str]:

@@ -1,8 +1,4 @@
-"""The text of a code excerpt, and its layout in a limited space.
-
-Each function has a heading and numbered lines. Older verdicts have only that text, and the oldest list
-only the lines that ran, unmarked.
-"""
+"""The text of a code excerpt, and its layout in a limited space."""
 
 from __future__ import annotations
 
@@ -14,11 +10,11 @@ from itertools import groupby
 
 from msgspec.structs import replace
 
-from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.verdict import Function, Line, TestVerdict
+from autograder.report.verdict_code import CUT, parse_excerpt
 
 LEGEND = " (> marks what ran)"
-_CUT = "  ...|"
 _MIN_LINES = 4  # of a further function that is cut
 # A line or a row of values counts as this many lines farther from the focus:
 _SECOND, _EARLIER, _NOT_RUN, _MAJOR_VALUES, _MINOR_VALUES = 2, 3, 4, 3, 8
@@ -26,18 +22,13 @@ _MAX_VALUE_ROWS = 2
 _HELPER_SHARE = 4  # helpers may displace one row in this many
 _MIN_WIDTH, _MIN_VALUE_WIDTH = 30, 24
 _DOCSTRING = re.compile(r'''(?<=:\n) +"""(?s:.*?)"""''')
-# The patterns for the text in older verdicts:
-_PLACE = re.compile(r" in (\S+):([0-9]{0,9})")
-_MAJOR = re.compile(r"\(was |raised | here|took ")
-_LINE = re.compile(r"(>?) *([0-9]{1,9})\| ?(.*)")
-_VALUES = re.compile(r" +(?:\^-|->) (.*)")
 
 
 def bounded(function: Function, size: int) -> Function:
     """Cut a function around its focus, so that its text has fewer than `size` characters."""
     lines = function.lines
     sizes = [len(_format_line(each)) + 1 for each in lines]
-    size -= len(_title(function, True)) + 2 * len(f"\n{_CUT}")
+    size -= len(_title(function, True)) + 2 * len(f"\n{CUT}")
     start, stop, focus = 0, len(lines), function.focus - lines[0].number
     while start < stop and sum(sizes[start:stop]) >= size:
         start, stop = (start + 1, stop) if focus - start >= stop - focus else (start, stop - 1)
@@ -60,13 +51,13 @@ def _title(function: Function, is_first: bool) -> str:
 
 
 def _format_line(source: Line) -> str:
-    text = f"{_margin(source)}{source.text}".rstrip() if source.number else _CUT
+    text = f"{_margin(source)}{source.text}".rstrip() if source.number else CUT
     return f"{text}\n{_indent(source)}^- {source.values}" if source.values else text
 
 
 def excerpt_of(verdict: TestVerdict) -> list[Function]:
     """Return the sanitized functions that a verdict quotes, with the most relevant first."""
-    return [*map(_sanitized, verdict.excerpt)] or _parse_excerpt(verdict.code)
+    return [*map(_sanitized, verdict.excerpt)] or parse_excerpt(verdict.code)
 
 
 def _sanitized(function: Function) -> Function:
@@ -75,30 +66,6 @@ def _sanitized(function: Function) -> Function:
         for each in function.lines
     )
     return replace(function, heading=line(function.heading, MAX_SENTENCE), lines=lines)
-
-
-def _parse_excerpt(code: str) -> list[Function]:
-    """Read the `code` of a verdict that is older than `excerpt`."""
-    functions: list[tuple[str, list[Line]]] = []
-    for row in block(code, MAX_EVIDENCE).expandtabs().splitlines():
-        lines = functions[-1][1] if functions else []
-        if functions and (match := _LINE.fullmatch(row)):
-            ran = bool(match[1]) or "\n>" not in code
-            lines.append(Line(int(match[2]), match[3], ran))
-        elif lines and (match := _VALUES.fullmatch(row)):
-            lines[-1] = replace(lines[-1], values=match[1], is_notable=bool(_MAJOR.search(row)))
-        elif functions and row == _CUT:
-            lines.append(Line(0, "", False))
-        else:
-            functions.append((row, []))
-    return [_parse_function(heading, tuple(lines)) for heading, lines in functions]
-
-
-def _parse_function(heading: str, lines: tuple[Line, ...]) -> Function:
-    if not (place := _PLACE.search(heading)):
-        return Function("", heading, lines)
-    is_earlier = heading.startswith("earlier")
-    return Function(place[1], heading[: place.end(1)], lines, int(place[2] or 0), is_earlier)
 
 
 def without_comments(lines: Sequence[str]) -> list[str]:
@@ -130,7 +97,7 @@ def _fit(functions: Sequence[Function], rows: int, width: int) -> list[str]:
     if len(shown) > rows and functions and functions[0].focus:
         cuts = (_cut(functions[:count], rows, width) for count in range(len(functions), 0, -1))
         shown = next(filter(None, cuts), shown)
-    return shown if len(shown) <= rows else [*shown[: rows - 1], _CUT] * (rows > 0)
+    return shown if len(shown) <= rows else [*shown[: rows - 1], CUT] * (rows > 0)
 
 
 def _whole(functions: Sequence[Function], width: int) -> list[str]:
@@ -185,14 +152,14 @@ def _layout(
         yield from textwrap.wrap(_title(function, has_legend and not index), width)
         for is_kept, lines in groupby(function.lines, kept.__contains__):
             rows = [row for each in lines for row in _rows(each, kept.get(each, 0), width)]
-            yield from rows if is_kept or len(rows) == 1 else [_CUT]
+            yield from rows if is_kept or len(rows) == 1 else [CUT]
 
 
 @functools.lru_cache(maxsize=1024)
 def _rows(source: Line, value_rows: int, width: int) -> list[str]:
     """Wrap a line. Its values go beside it if they fit, or else in up to `value_rows` rows below."""
     if not source.number:
-        return [_CUT]
+        return [CUT]
     indent = _indent(source)[: width // 2]
     wrap = functools.partial(textwrap.wrap, width=width, subsequent_indent=f"{indent}   ")
     rows = wrap(_margin(source) + source.text)

@@ -8,7 +8,8 @@ from autograder.base.failure import Failure, Kind, Parts
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.discovery import locate_test
-from autograder.cluster.runner.failure_parts import first_task_line, parts_of
+from autograder.cluster.runner.failure_parts import parts_of
+from autograder.cluster.runner.verdict_evidence import first_task_line
 from autograder.report.diagram_input import cause_fields
 from autograder.report.traceback_text import format_tasks, format_traceback
 from autograder.report.wrapping import format_fields

@@ -33,7 +33,7 @@ PARTS = (
     "autograder", "labs", "book/figures", "book/programs", "book/recordings", "book/static",
 )  # fmt: skip
 # Packages of the autograder that cannot run in a browser.
-LEFT_OUT = ("cli", "course", "services")
+LEFT_OUT = ("cli", "course", "nbgrading", "services")
 UNUSED_FILES = (
     "*.ipynb", "*.md", "*.proto", "*.pyi", "checkoff.toml", "steps.json",
     "suites/*/pictures/recordings/*.json",  # a workspace fetches one when it shows it

@@ -32,6 +32,18 @@ MAYBE = 3  # how a put ends that was sent again, as on a busy machine
 BELA, ADA, EVE = "Müller, Béla", "ada", "eve"
 POINTS = {BELA: 86, ADA: 102, EVE: 0}  # as class.csv said
 ENTRIES = {"greeting": ("grüß dich", 2), "": ("the empty key", 1), "a b/ü": ("", 1)}
+# The statements of the file that 6d18388 and dedae34 have.
+NBGRADER_CONFIG = """\
+import sys
+from pathlib import Path
+
+COURSE = Path(__file__).resolve().parent
+sys.path.insert(0, str(COURSE))
+
+from autograder.nbgrading.settings import configure
+
+configure(get_config(), COURSE)
+"""
 
 
 @pytest.fixture
@@ -120,6 +132,7 @@ def test_a_record_of_a_later_version_is_refused_and_kept(tmp_path: Path) -> None
 
 def test_a_gradebook_keeps_what_people_wrote_when_somebody_is_graded_again(kept: Path) -> None:
     copy_project(kept, *LOCK_COURSE)
+    (kept / "nbgrader_config.py").write_text(NBGRADER_CONFIG, encoding="utf-8")
     (kept / "home").mkdir()
     clone = Clone(kept)
     clone.steps(["autograde", "lock", "--student", BELA, "--force"], ["grades", "now.json"])

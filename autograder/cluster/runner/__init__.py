@@ -11,5 +11,5 @@ trace differs. That one record serves failure reports, `--state-at`, `--break-at
 and the book's figures.
 
 A failure's record has its text in `parts`, and the sanitized `tracebacks` of the nodes. Code that needs
-a part calls `failure_parts`, which alone knows how to cut up the text of an older verdict.
+a part calls `failure_parts`, which reads a verdict without them through `verdict_evidence`.
 """

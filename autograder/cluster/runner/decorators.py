@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, NamedTuple, TypeVar
 
 from autograder.base.failure import RULES as RULES
@@ -78,6 +78,15 @@ class Citation(NamedTuple):
             *first, last = map(str, self.rules)
             parts.append(f"rules {', '.join(first)} and {last}" if first else f"rule {last}")
         return " ".join(parts)
+
+
+def single_rules(citations: Iterable[tuple[str, Sequence[int]]]) -> set[Citation]:
+    """Split citations into one for each rule."""
+    return {
+        Citation(section, tuple(rule))
+        for section, numbers in citations
+        for rule in [[number] for number in numbers] or [[]]
+    }
 
 
 def enforces(*rules: int, section: str = RULES) -> Callable[[TestT], TestT]:

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from autograder.base.failure import Failure, Kind
 from autograder.base.verdict import TestVerdict
-from autograder.cluster.runner.decorators import Citation, original_name
-from autograder.course.class_report.text_only_verdicts import attribute_by_message, single_rules
+from autograder.cluster.runner.decorators import Citation, original_name, single_rules
+from autograder.course.class_report.text_only_verdicts import attribute_by_message
 
 
 def attribute(

@@ -12,7 +12,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 
 from autograder.base.verdict import TestVerdict
-from autograder.cluster.runner.decorators import RULES, Citation
+from autograder.cluster.runner.decorators import RULES, Citation, single_rules
 from autograder.cluster.runner.task_report import FAILED_HEADING
 
 # The rules that require progress. An operation that does not complete can break only these.
@@ -90,12 +90,3 @@ def _suspects(lab: str, test: TestVerdict, message: str, enforced: set[Citation]
     if _INCOMPLETE.search(message):
         return enforced & liveness
     return set() if enforced <= liveness and _WRONG_RESULT.search(message) else enforced
-
-
-def single_rules(citations: Iterable[tuple[str, Sequence[int]]]) -> set[Citation]:
-    """Split citations into one for each rule."""
-    return {
-        Citation(section, tuple(rule))
-        for section, numbers in citations
-        for rule in [[number] for number in numbers] or [[]]
-    }

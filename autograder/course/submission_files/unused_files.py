@@ -24,7 +24,7 @@ _COURSE_DIRECTORIES = frozenset({"autograder", "book", "docs", "solutions", "tes
 _TOOLING = frozenset(
     {
         "__init__.py",
-        "_compat.py",
+        "_compat.py",  # in the directories of earlier releases
         "nbgrader_config.py",
         "pytest_distributed_systems_course.py",
         "setup.py",

@@ -77,14 +77,14 @@ def check_directory(directory: Path, requested: Identity, new_addresses: bool = 
     read_members(directory, requested.peers)
     path = directory / JOURNAL
     data = path.read_bytes() if path.exists() else b""
-    is_legacy = data.startswith(b"\n{")
+    is_format_1 = data.startswith(b"\n{")
     records = []
-    if is_legacy or data.startswith(b"#raft-journal"):  # a solution may have a format of its own
+    if is_format_1 or data.startswith(b"#raft-journal"):  # a solution may have a format of its own
         with journal_errors(directory):
             records = journal_module().parse(data).records
     if stored is None:
         journal_format_1.check_adoption(records, requested, directory)
-    if is_legacy:  # written by an older version, which does not maintain the watermark
+    if is_format_1:  # its writers did not maintain the watermark
         journal_format_1.check_records(records)
         log.info(
             "%s has no checksums yet, so earlier changes to values cannot be detected", JOURNAL

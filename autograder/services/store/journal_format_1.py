@@ -1,8 +1,7 @@
-"""Sanity checks for data directories from older versions, which lack checksums and an identity file.
+"""Sanity checks for a journal in format 1, which has no checksums, or one without an identity file.
 
 Each solution chooses its own records. These checks recognize those of the reference solution and
-ignore all
-others. They cannot detect a changed key or value.
+ignore all others. They cannot detect a changed key or value.
 """
 
 from __future__ import annotations
