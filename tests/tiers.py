@@ -20,57 +20,69 @@ import pytest
 from autograder.base.catalog import LABS
 
 FAST = "not slow"
-# Files under tests/, and directories without their subdirectories. The fast tier does not even
-# collect these tests, to save the imports.
+_TESTS = Path(__file__).parent
+# Files and directories under tests/. The fast tier does not even collect these tests, to save the imports.
 SLOW_PATHS = (
     "attacks",
+    "base/test_garbage.py",
+    "base/test_verdict.py",
     "book",
     "cli/mapreduce",
+    "cli/test_broken_setup.py",
+    "cli/test_grade_class.py",
+    "cli/test_next.py",
     "cluster/hosts",
-    "maelstrom/foreign",
-    "maelstrom/test_cases.py",
-    "maelstrom/test_stdio.py",
+    "cluster/runner/test_secret.py",
     "cluster/sandbox",
     "cluster/shrinking",
     "course",
-    "course/checkoff",
-    "course/nbgrader",
+    "course/settings/test_default_secret.py",
+    "course/settings/test_find_settings.py",
     "explorer/test_labs.py",
     "grading",
     "grading/notebook/test_kernel.py",
     "grading/notebook/test_live_checks.py",
+    "maelstrom/foreign",
+    "maelstrom/test_cases.py",
+    "maelstrom/test_stdio.py",
     "projects",
     "protocols",
-    "services/kv",
-    "services/store",
+    "services",
+    "suites/replicated/test_over_raft.py",
     "suites/storage/test_sigkill.py",
-    "suites/test_alternative_solutions.py",
-    "suites/test_own_layers.py",
-    "suites/test_partial_credit.py",
+    "suites/support/test_own_layers.py",
     "suites/test_allowed_variations.py",
+    "suites/test_alternative_solutions.py",
     "suites/test_lab_independence.py",
-    "suites/test_replicated_over_raft.py",
+    "suites/test_partial_credit.py",
     "suites/test_seeds.py",
     "upgrades/test_version_1.py",
 )
 # Exceptions in those directories, so that the fast tier tests every package and the arithmetic of grades.
-FAST_FILES = (
-    "course/test_batch.py",
-    "course/test_exceptions_table.py",
+# If both lists cover a file, the longer path decides.
+FAST_PATHS = (
+    "cluster/hosts/test_inline_with_threads.py",
+    "cluster/hosts/test_parity.py",
+    "cluster/hosts/test_run_ahead.py",
+    "cluster/hosts/test_same_run.py",
+    "cluster/hosts/test_shared_files.py",
+    "course/grades/evidence",
+    "course/grades/test_policy.py",
+    "course/grades/test_safety_cap.py",
+    "course/grades/test_tables.py",
+    "course/gradescope/test_policy.py",
+    "course/lms",
+    "course/runner/test_batch.py",
+    "course/settings",
+    "course/stubs",
+    "course/submission_files",
+    "course/submissions/test_timestamps.py",
     "course/test_formatted_rows.py",
-    "course/test_gradescope_policy.py",
-    "course/test_milestone_settings.py",
-    "course/test_policy.py",
-    "course/test_renamed_tests.py",
-    "course/test_safety_cap.py",
-    "course/test_settings.py",
-    "course/test_tables.py",
-    "course/test_timestamps.py",
+    "grading/notebook",
     "services/kv/test_status.py",
     "services/store/test_journal.py",
 )
-_FAST = {Path(__file__).parent / path for path in FAST_FILES}
-_SLOW = {Path(__file__).parent / path for path in SLOW_PATHS}
+_IS_SLOW = {_TESTS / path: path in SLOW_PATHS for path in (*SLOW_PATHS, *FAST_PATHS)}
 # The part of each directory of tests/. Any other test is in the default part, so none is left out.
 _PART_OF = {
     "mutants": "suites",
@@ -130,7 +142,7 @@ def pytest_configure(config: pytest.Config) -> None:
 def _is_bare(config: pytest.Config) -> bool:
     """Return whether the command line leaves the choice of tests to us."""
     choices = ("file_or_dir", "markexpr", "keyword", "lab", "part", "all", "lf", "help")
-    is_at_top = config.invocation_params.dir in (config.rootpath, Path(__file__).parent)
+    is_at_top = config.invocation_params.dir in (config.rootpath, _TESTS)
     return is_at_top and not any(config.getoption(name, None) for name in choices)
 
 
@@ -143,6 +155,8 @@ def pytest_collection(session: pytest.Session) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    if collection_path == _TESTS / "course" / "submissions":
+        return False  # `norecursedirs` lists this name because of students' submissions
     if config.option.markexpr != FAST:
         return None
     # Entering a directory would import its conftest.py.
@@ -178,13 +192,12 @@ def _select(
 
 
 def _part_of(path: Path) -> str:
-    tests = Path(__file__).parent
-    parts = (part for name, part in _PART_OF.items() if path.is_relative_to(tests / name))
+    parts = (part for name, part in _PART_OF.items() if path.is_relative_to(_TESTS / name))
     return next(parts, _DEFAULT_PART)
 
 
 def _is_slow(path: Path) -> bool:
-    return (path in _SLOW or path.parent in _SLOW) and path not in _FAST
+    return next((_IS_SLOW[each] for each in (path, *path.parents) if each in _IS_SLOW), False)
 
 
 def _lab_of(item: pytest.Item) -> str | None:

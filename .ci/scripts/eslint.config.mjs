@@ -17,5 +17,5 @@ export default [
   { files: ["**/*.js"], languageOptions: { globals: { ...globals.browser, ...globals.worker } } },
   { files: ["**/*.mjs"], languageOptions: { globals: globals.nodeBuiltin } },
   { files: ["**/*.cjs"], languageOptions: { globals: globals.node } },
-  { files: ["tests/book/*.js"], languageOptions: { globals: { axe: "readonly" } } },
+  { files: ["tests/book/**/*.js"], languageOptions: { globals: { axe: "readonly" } } },
 ];

@@ -27,7 +27,7 @@ from autograder.base.catalog import LABS, SUITES, Lab
 from labs.node.errors import RPCError
 
 # The codes that checks and fakes use. They are not read from `labs/`, so that an edited or missing file
-# cannot change a verdict. `tests/test_error_codes.py` compares them with the declarations.
+# cannot change a verdict. `tests/base/test_error_codes.py` compares them with the declarations.
 MAYBE = 1001
 """The error code of a put whose retry was rejected, so that an earlier attempt may have been applied."""
 OLD_REQUEST, DEPOSED, WRONG_GROUP = 1002, 1004, 1005

@@ -67,7 +67,7 @@ def visit_twice(chromium: str, site: Path) -> dict[str, float]:
 
 def first_result(page: Page) -> dict[str, float]:
     """Start Python and run `test_echo`. Return the seconds that this took, by clock."""
-    from tests.book.test_worker import Worker
+    from tests.book.browser.test_worker import Worker
 
     worker = Worker(page)
     request = json.dumps({"lab": "gossip", "names": ["test_echo"]})

@@ -10,7 +10,7 @@ from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
 from autograder.checkers.transactions import judge_transactions
 from tests.bench.results import Row, at_most
-from tests.checkers.transactions import serial, with_stale_reads
+from tests.checkers.transactions.histories import serial, with_stale_reads
 
 NUMBER, CLIENTS = 10_000, 20
 MODELS = ("strict-serializable", "snapshot-isolation", "read-committed")

@@ -1,7 +1,7 @@
 """A replacement for `subprocess.run([sys.executable, ...])` that imports slow modules only once.
 
 A server imports the modules and forks a process for each command, with that command's directory,
-environment and output files. `test_installed.py` runs commands in new interpreters.
+environment and output files. `journeys/test_installed.py` runs commands in new interpreters.
 """
 
 from __future__ import annotations

@@ -15,7 +15,7 @@ from autograder.maelstrom.workload import Client
 from autograder.maelstrom.workloads.transactions import Transactions
 from autograder.maelstrom.workloads.txn_list_append import TxnListAppend
 from autograder.maelstrom.workloads.txn_rw_register import TxnRwRegister
-from tests.checkers.transactions import execute
+from tests.checkers.transactions.histories import execute
 
 NOBODY = cast(Client, None)
 KINDS = pytest.mark.parametrize("kind", [TxnListAppend, TxnRwRegister])

@@ -12,8 +12,8 @@ import pytest
 import yaml
 
 from autograder.base.catalog import REPOSITORY
+from tests.base.test_version import git, needs_git
 from tests.publishing.project import URL
-from tests.test_version import git, needs_git
 
 PAGES = ("README.md", "docs/install.md")
 COPIED = (*PAGES, "CITATION.cff", "pyproject.toml", "autograder/base/version.py")

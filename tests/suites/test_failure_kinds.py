@@ -14,7 +14,7 @@ from autograder.suites.support.operations.symptoms import OperationFailed, Sympt
 from autograder.testing import Kind, suite_of
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
-from tests.suites.test_own_layers import stored
+from tests.suites.support.test_own_layers import stored
 
 RESTORE = "machine.restore(self._log.snapshot_index"
 LATE = "asyncio.get_running_loop().call_later(0.01, machine.restore, self._log.snapshot_index"

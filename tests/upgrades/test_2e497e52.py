@@ -9,7 +9,7 @@
   the release's reading of `gradebook.db`, and `home/lock/` is a fetched and solved assignment.
 - `student/`: a directory from `autograder start`, with one solved file and one of the student's own.
 - `browser/`: the contents of `localStorage`, an exported zip, and links to challenges and solutions,
-  which `tests/book/test_released_work.py` opens.
+  which `tests/book/browser/test_released_work.py` opens.
 
 `2e497e52-14-weeks.toml` is the `course.toml` of that release's 14-week syllabus.
 """

@@ -22,9 +22,9 @@ from autograder.base.steps import Step, encode_steps
 from autograder.course.distribution.manifest import MANIFEST_FILE, read_manifest
 from autograder.course.grades.ledger import read_ledger
 from autograder.course.runner.result_store import decode_record
+from tests.course.authoring.steps import run
 from tests.course.clone import Clone
 from tests.course.nbgrader.courses import ACTIVATED, scores
-from tests.course.own_labs.steps import run
 from tests.services.kv.services import served
 from tests.upgrades.archives import extract
 from tests.upgrades.test_2e497e52 import lost_from, rows

@@ -9,7 +9,7 @@
   is in the gradebook, and Ben's late penalty is from `course.toml`.
 - `notebook/`: the released assignment, after a cell has saved two versions of `lock.py`.
 - `browser/`: the contents of `localStorage` and an export with progress, which
-  `tests/book/test_released_work.py` opens.
+  `tests/book/browser/test_released_work.py` opens.
 """
 
 from __future__ import annotations

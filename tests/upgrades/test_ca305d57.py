@@ -8,7 +8,7 @@
 - `student/`: a directory from `autograder start`, with one solved file and one of the student's own.
 - `plans/`: mutants, each with the failure and the `--plan` command that were printed for it.
 - `browser/`: the contents of `localStorage` and links to solved puzzles, which
-  `tests/book/test_released_work.py` opens.
+  `tests/book/browser/test_released_work.py` opens.
 """
 
 from __future__ import annotations

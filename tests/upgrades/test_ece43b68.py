@@ -26,9 +26,9 @@ from autograder.course.grades.ledger import read_ledger
 from autograder.course.runner.result_store import decode_record
 from autograder.course.settings.lab_origin import find_source, require_current
 from autograder.testing import Outcome, Verdict, run_test
+from tests.course.authoring.steps import run
 from tests.course.clone import Clone
 from tests.course.nbgrader.courses import ACTIVATED, scores
-from tests.course.own_labs.steps import run
 from tests.mutants.mutants import SOLUTIONS
 from tests.play.games import mutant_root
 from tests.upgrades.archives import extract

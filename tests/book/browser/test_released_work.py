@@ -12,9 +12,9 @@ import pytest
 from autograder.base.catalog import LABS
 from autograder.cluster.runner.decorators import cite_rules
 from autograder.grading.tests import list_tests
-from tests.book.figures import opened
+from tests.book.figures.samples import opened
+from tests.book.figures.test_puzzles import PROMPT, figure, follow
 from tests.book.session import WIDE, open_session
-from tests.book.test_puzzles import PROMPT, figure, follow
 from tests.book.workspace import KV_FILES, PROGRESS_FILE, SERVER
 from tests.upgrades.archives import extract
 

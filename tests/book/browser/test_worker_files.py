@@ -5,7 +5,7 @@ import json
 import pytest
 
 from autograder.base.catalog import LABS, REPOSITORY
-from tests.book.test_worker import NEVER_ENDED, worker
+from tests.book.browser.test_worker import NEVER_ENDED, worker
 
 __all__ = ["worker"]  # the fixture
 

@@ -13,7 +13,7 @@ import pytest
 from autograder.cluster.cluster import Cluster
 from book.figures import clocks, run
 from book.figures.happened import Past, past_of
-from tests.book.figures import busy_run, opened
+from tests.book.figures.samples import busy_run, opened
 from tests.report.conftest import Reader
 
 FIGURES = {"lamport": clocks(busy_run()), "vector": clocks(busy_run(), "vector")}

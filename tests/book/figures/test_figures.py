@@ -25,7 +25,7 @@ from book.figures import (
     suite_table,
 )
 from book.figures.curve import ticks
-from tests.book.figures import (
+from tests.book.figures.samples import (
     HISTORIES,
     LOOKS,
     THEMES,

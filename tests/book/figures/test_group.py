@@ -31,7 +31,7 @@ from book.figures.guess import Option, guess
 from book.figures.page import assets
 from book.figures.seat.lockstep import MAJORITY, Lockstep
 from book.programs.raft_group.votes import voters_for, votes_needed, winners
-from tests.book.figures import LOOKS, opened, violations
+from tests.book.figures.samples import LOOKS, opened, violations
 from tests.book.site import Site
 from tests.report.conftest import Reader
 

@@ -16,7 +16,7 @@ from book.figures import linearize, op, run
 from book.figures.axis import axis_of, points_in
 from book.figures.linearize import named
 from book.figures.orders import Orders, orders_of
-from tests.book.figures import HISTORIES, WIDTHS, opened
+from tests.book.figures.samples import HISTORIES, WIDTHS, opened
 from tests.report.conftest import Reader, Watched
 
 # The checker has no way to fix the point at which an open operation took effect.

@@ -13,7 +13,7 @@ from autograder.checkers.transactions import judge_transactions
 from book.figures.cycle import cycle, two_transactions, txn
 from book.figures.lattice import closed, lattice
 from labs.node.errors import TransactionConflict
-from tests.book.figures import LOOKS, page, violations
+from tests.book.figures.samples import LOOKS, page, violations
 from tests.report.conftest import Reader
 
 # anomaly -> (a history that contains it, the weakest model that forbids it)

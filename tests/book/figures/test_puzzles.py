@@ -18,7 +18,7 @@ from book.figures.puzzle_runs import Puzzle
 from book.figures.puzzle_tree import game_tree
 from book.figures.runs import PROGRAMS
 from book.programs.puzzles import several_servers, single_server
-from tests.book.figures import LOOKS, opened, violations
+from tests.book.figures.samples import LOOKS, opened, violations
 from tests.book.site import BOOK
 from tests.explorer.conftest import frozen_heap
 from tests.keyboard import PRINTABLE

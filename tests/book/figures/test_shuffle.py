@@ -9,7 +9,7 @@ import pytest
 from book.figures.drawing import captioned
 from book.figures.mapreduce_model import WORKERS, Job
 from book.figures.shuffle import shuffle
-from tests.book.figures import opened, violations
+from tests.book.figures.samples import opened, violations
 from tests.report.conftest import Reader
 
 BOOKS = ["the whale and the boat", "a boat", "the whale"]

@@ -18,7 +18,7 @@ from book.tooling.contents import stages_in
 from book.tooling.edition import remove_outlines, select_labs
 from book.tooling.prerequisites import prerequisites_of
 from tests.book.site import BOOK, contents
-from tests.book.test_sphinx import CHAPTER, build_small_book
+from tests.book.tooling.test_sphinx import CHAPTER, build_small_book
 
 FRONT_PAGE = """\
 # The original title

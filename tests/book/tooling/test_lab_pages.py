@@ -12,8 +12,8 @@ from autograder.base.main_path import MAIN_LABS
 from autograder.base.steps import STEPS_FILE
 from autograder.course.stubs.guidance import APPROACH_TITLES
 from autograder.grading.handout_rules import rules_in
+from tests.book.browser.workspace.test_pages import IS_IN_VIEW, described
 from tests.book.session import PHONE, open_session
-from tests.book.test_workspace_pages import IS_IN_VIEW, described
 
 GUIDED, DESIGN = "Guided", "Design it yourself"
 STEP = "section[id^=step-1]"

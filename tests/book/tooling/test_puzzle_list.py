@@ -8,10 +8,10 @@ import re
 import pytest
 from bs4 import BeautifulSoup
 
+from tests.book.figures.test_puzzles import PUZZLES, SOLUTIONS
 from tests.book.session import PHONE, WIDE, open_session
 from tests.book.site import BOOK
-from tests.book.test_puzzles import PUZZLES, SOLUTIONS
-from tests.book.test_sphinx import build_small_book
+from tests.book.tooling.test_sphinx import build_small_book
 
 SCREENS = {WIDE: 800, PHONE: 844}
 # Makes the moves, and returns the first thing that leaves the screen or moves Deliver.

@@ -14,7 +14,7 @@ from autograder.checkers.transactions.transaction import (
     parse_transaction,
     values_of,
 )
-from tests.checkers.transactions import execute
+from tests.checkers.transactions.histories import execute
 
 Pair = tuple[int, int]
 

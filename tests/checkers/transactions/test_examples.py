@@ -12,7 +12,7 @@ from autograder.base.verdict import Verdict
 from autograder.checkers import InvalidHistory, Operation
 from autograder.checkers.transactions import LEVELS, judge_transactions
 from autograder.checkers.transactions.levels import ANOMALIES
-from tests.checkers.transactions import txn
+from tests.checkers.transactions.histories import txn
 
 History = list[Operation]
 RU, RC, SI = "read-uncommitted", "read-committed", "snapshot-isolation"

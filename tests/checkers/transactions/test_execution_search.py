@@ -12,8 +12,8 @@ from autograder.checkers import Operation
 from autograder.checkers.transactions import LEVELS, judge_transactions
 from autograder.checkers.transactions.execution_search import find_witness
 from autograder.checkers.transactions.transaction import parse_transaction
-from tests.checkers.brute_force_isolation import gives_replies, is_allowed, is_serializable
-from tests.checkers.transactions import interleaved, serial
+from tests.checkers.transactions.brute_force import gives_replies, is_allowed, is_serializable
+from tests.checkers.transactions.histories import interleaved, serial
 
 BUDGET = 500_000
 MODELS = ("serializable", "strict-serializable", "snapshot-isolation", "strong-snapshot-isolation")

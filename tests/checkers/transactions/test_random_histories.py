@@ -10,8 +10,8 @@ import pytest
 from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
 from autograder.checkers.transactions import judge_transactions
-from tests.checkers.brute_force_isolation import from_the_future, is_allowed, is_serializable
-from tests.checkers.transactions import interleaved, serial
+from tests.checkers.transactions.brute_force import from_the_future, is_allowed, is_serializable
+from tests.checkers.transactions.histories import interleaved, serial
 
 SMALL = 600  # histories that are compared with the definitions
 BY_ORDERS = ("serializable", "strict-serializable")

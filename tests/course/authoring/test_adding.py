@@ -8,7 +8,7 @@ import pytest
 
 from autograder.base.catalog import LABS
 from autograder.base.own_labs import register, register_course
-from tests.course.own_labs.steps import NEVER_FORGETS, contents, edit, run
+from tests.course.authoring.steps import NEVER_FORGETS, contents, edit, run
 from tests.helpers import write_root
 
 pytestmark = pytest.mark.slow

@@ -9,8 +9,8 @@ import zipfile
 
 import pytest
 
+from tests.course.authoring.steps import NEVER_FORGETS, edit, run
 from tests.course.classes import environment
-from tests.course.own_labs.steps import NEVER_FORGETS, edit, run
 from tests.helpers import write_root
 
 pytestmark = pytest.mark.slow

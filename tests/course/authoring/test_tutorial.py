@@ -10,9 +10,9 @@ import pytest
 from tests.course import guide
 from tests.course.clone import PRELOAD, Clone
 from tests.course.fork_server import run_python
+from tests.course.journeys.test_installed import site
 from tests.course.nbgrader.courses import scores
 from tests.course.sample_class import cell
-from tests.course.test_installed import site
 from tests.helpers import write_root
 
 __all__ = ["site"]  # a fixture

@@ -12,7 +12,7 @@ import pytest
 from autograder.base.catalog import LABS, REPOSITORY, own_files
 from autograder.course.distribution import export
 from autograder.grading.instructor_tests import STUDENT_DIR
-from tests.course.test_update import append, contents
+from tests.course.distribution.test_update import append, contents
 from tests.helpers import write_root
 
 

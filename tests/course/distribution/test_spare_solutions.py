@@ -16,8 +16,8 @@ from autograder.course.lab_files import files_with_work, has_work, is_public
 from book.browser import pack
 from tests.course.classes import SOLVED
 from tests.course.clone import copy_project
+from tests.course.distribution.test_export import run_in
 from tests.course.nbgrader.courses import append, contents
-from tests.course.test_export import run_in
 from tests.helpers import write_root
 
 ANSWER = re.sub(r".*SOLUTION.*\n", "", SOLVED) + "# the whole answer\n"

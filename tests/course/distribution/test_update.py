@@ -29,7 +29,7 @@ from autograder.grading import fingerprints
 from autograder.grading.notebook.cell_record import back_up
 from autograder.grading.notebook.conflict import save_cell
 from tests.course.classes import environment
-from tests.course.test_old_handouts import HANDOUTS, notebook
+from tests.course.distribution.test_old_handouts import HANDOUTS, notebook
 from tests.grading.test_plugin import run
 from tests.test_gitignore import git
 

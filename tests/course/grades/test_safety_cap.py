@@ -26,10 +26,10 @@ from autograder.grading.notebook.display import ResultsTable
 from autograder.grading.tests import lab_verdict, list_tests
 from autograder.report.summary import describe_total
 from tests.course.classes import LOCK, result
-from tests.course.evidence.steps import run
+from tests.course.grades.evidence.steps import run
+from tests.course.grades.test_holds import follow_advice, graded, marks
 from tests.course.gradescope_mock import Gradescope, user
 from tests.course.term import write
-from tests.course.test_holds import follow_advice, graded, marks
 
 CAP, UNSAFE = "safety_cap = 70\n", Failure(Kind.SAFETY, guarantee="mutual exclusion")
 FAILED = list_tests(LOCK)[0]

@@ -23,8 +23,8 @@ from autograder.grading.course_points import for_practice
 from autograder.grading.notebook.live_checks import show_checks
 from autograder.grading.tests import list_tests
 from tests import warm
+from tests.course.journeys.test_three_routes import CONFIG, column, command, nbgrader
 from tests.course.term import write
-from tests.course.test_three_routes import CONFIG, column, command, nbgrader
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 
 NAME = "replicated-own"

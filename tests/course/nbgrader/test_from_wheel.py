@@ -12,9 +12,9 @@ import pytest
 from autograder.base.catalog import LABS
 from autograder.grading.notebook.cells import file_id
 from tests.course.clone import Clone
+from tests.course.journeys.test_installed import site
 from tests.course.nbgrader.courses import DUE, TWO_DAYS_LATE, open_page, scores
 from tests.course.sample_class import cell, solution
-from tests.course.test_installed import site
 from tests.helpers import write_root
 
 __all__ = ["site"]  # a fixture

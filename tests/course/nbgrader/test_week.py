@@ -8,8 +8,8 @@ from autograder.course.files import write_json
 from tests.course import guide
 from tests.course.classes import use_tiny_lock_suite
 from tests.course.clone import Clone
+from tests.course.journeys.week.downloads import DOWNLOADED, REAL_TESTS, STUDENTS
 from tests.course.nbgrader.courses import append, scores
-from tests.course.week.downloads import DOWNLOADED, REAL_TESTS, STUDENTS
 from tests.helpers import write_root
 
 SHARED_CONFIG = """

@@ -9,7 +9,7 @@ from autograder.cli import grade_class
 from autograder.cluster.runner.secret import NO_SECRET, VARIABLE, fingerprint, read_secret
 from autograder.course.files import hash_files
 from tests.course.classes import result, submit
-from tests.course.evidence.steps import run
+from tests.course.grades.evidence.steps import run
 
 SECRET = Path("secret-of-course")
 GRADE = "grade-class submitted --lab lock"

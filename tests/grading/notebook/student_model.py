@@ -30,7 +30,7 @@ from autograder.base.catalog import GIVEN, LABS
 from autograder.course.distribution import update
 from autograder.course.submission_files import collect
 from autograder.grading.notebook import file_sync
-from tests.course.test_old_handouts import HANDOUTS
+from tests.course.distribution.test_old_handouts import HANDOUTS
 
 LAB, FILE, SETUP = LABS["lock"], Path("lock.py"), "%load_ext autograder.notebook"
 CURRENT = {name: (GIVEN / "lock" / name).read_bytes() for name in ("lock.py", "lock.ipynb")}

@@ -16,7 +16,7 @@ from autograder.suites.mapreduce.scenarios import generated
 from autograder.testing import suite_of
 from tests.helpers import run_on
 from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
-from tests.suites.test_mapreduce_diagnosis import COORDINATOR, WORKER, run
+from tests.suites.mapreduce.test_explanations import COORDINATOR, WORKER, run
 
 MAP_CALL = "self._app.map(task.file, contents)"
 MAP_STATE = "self._maps[request.number].state ="

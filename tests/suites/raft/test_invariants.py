@@ -10,7 +10,7 @@ import pytest
 from autograder.cluster import Cluster
 from autograder.cluster.trace import Trace
 from autograder.suites.raft.checks.invariants import Figure3
-from tests.report.test_raft import Servers
+from tests.suites.raft.test_diagram import Servers
 
 
 def first_violation(story: Servers) -> str:

@@ -9,7 +9,7 @@ from autograder.cluster.replay import Loop
 from autograder.testing import Cluster, Kind, suite_of
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS, apply
-from tests.suites.test_own_layers import edited
+from tests.suites.support.test_own_layers import edited
 
 ASK = "            await self._group.ask(Put(key, value, version), doubts)\n"
 NEEDLESS_MAYBE = """\

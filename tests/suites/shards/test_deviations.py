@@ -7,7 +7,7 @@ import pytest
 from autograder.testing import suite_of
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS, apply
-from tests.suites.test_own_layers import edited, stored
+from tests.suites.support.test_own_layers import edited, stored
 
 SPREAD = "spread(prev.owners, groups)"
 ALL_TO_ONE = "(max(groups),) * 12"  # unbalanced, but shards still move

@@ -7,7 +7,7 @@ import pytest
 from autograder.testing import suite_of
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS, apply
-from tests.suites.test_own_layers import RSM, edited, stored
+from tests.suites.support.test_own_layers import RSM, edited, stored
 
 APPLY = "        future = self._waiting.get(place) or"
 FOLLOWER_SKIPS = edited(

@@ -10,8 +10,8 @@ import pytest
 from autograder.base.catalog import own_files
 from autograder.play.examples import example_path
 from autograder.play.replay import game_of, playable_labs
+from tests.book.browser.test_buttons import STORE
 from tests.book.session import PHONE, PYTHON_TIMEOUT, WIDE, open_session
-from tests.book.test_buttons import STORE
 from tests.book.workspace import CLERK, PASSED, SERVER, SOLUTION, STUB, Workspace, open_workspace
 from tests.keyboard import assert_gets_every_key
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read

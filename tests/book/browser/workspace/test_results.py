@@ -11,8 +11,8 @@ import pytest
 from autograder.base.catalog import GIVEN
 from autograder.grading.handout_rules import rules_in
 from book.browser.pack import SITE_DIRECTORY
+from tests.book.browser.workspace.test_pages import IS_IN_VIEW
 from tests.book.session import PHONE, WIDE
-from tests.book.test_workspace_pages import IS_IN_VIEW
 from tests.book.workspace import PROGRESS_FILE, open_workspace
 
 LOCK = "lock/lock.py"

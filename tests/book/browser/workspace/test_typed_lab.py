@@ -13,9 +13,9 @@ from zipfile import ZipFile
 import pytest
 
 from autograder.base.catalog import GIVEN, REPOSITORY
+from tests.book.browser.test_typing import type_file
 from tests.book.session import PYTHON_TIMEOUT
 from tests.book.site import environment
-from tests.book.test_typing import type_file
 from tests.book.workspace import Workspace
 
 LOCK = "lock/lock.py"

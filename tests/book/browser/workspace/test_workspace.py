@@ -7,7 +7,7 @@ import re
 import pytest
 
 from autograder.base.catalog import LABS
-from tests.book.test_workspace_pages import IS_IN_VIEW
+from tests.book.browser.workspace.test_pages import IS_IN_VIEW
 from tests.book.workspace import (
     CLERK,
     ECHO,

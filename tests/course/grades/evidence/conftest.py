@@ -8,7 +8,7 @@ from autograder.base.verdict import Verdict
 from autograder.cli import grade_class
 from autograder.course.files import hash_files
 from tests.course.classes import result
-from tests.course.evidence.steps import CANVAS, configure
+from tests.course.grades.evidence.steps import CANVAS, configure
 from tests.course.term import write
 
 

@@ -9,7 +9,7 @@ import pytest
 from autograder.base.catalog import GIVEN, LABS
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.settings.course_toml import find_settings
-from tests.course.evidence.steps import (
+from tests.course.grades.evidence.steps import (
     ALEE,
     BKIM,
     FLAWED,

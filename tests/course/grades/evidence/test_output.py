@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from autograder.cli.class_output import grouped
-from tests.course.evidence.steps import (
+from tests.course.grades.evidence.steps import (
     ALEE,
     BKIM,
     CANVAS,

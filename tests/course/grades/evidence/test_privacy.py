@@ -9,8 +9,8 @@ import pytest
 
 from autograder.base.catalog import LABS
 from autograder.course.privacy import prepare_results
-from tests.course.evidence.steps import ALEE, BKIM, FLAWED, GOOD, collect, grade, run, zipped
 from tests.course.file_modes import open_to
+from tests.course.grades.evidence.steps import ALEE, BKIM, FLAWED, GOOD, collect, grade, run, zipped
 from tests.course.term import write
 
 INPUTS = {"8.zip", "10.zip", "course.toml", "roster.csv"}

@@ -14,7 +14,7 @@ from autograder.course.grades.policy import Hold, Statement
 from autograder.course.lms.submission_writer import Writer
 from autograder.course.submissions.findings import Doubt
 from autograder.course.submissions.import_log import updating_log
-from tests.course.evidence.steps import (
+from tests.course.grades.evidence.steps import (
     ALEE,
     BKIM,
     CANVAS,

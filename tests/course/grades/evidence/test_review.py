@@ -16,7 +16,7 @@ from autograder.course.grades.final_grades import final_grades
 from autograder.course.runner.grade_one import build_partial_grade
 from autograder.grading.tests import list_tests, undecided
 from tests.course.classes import result
-from tests.course.evidence.steps import (
+from tests.course.grades.evidence.steps import (
     BKIM,
     EXTENDED,
     GOOD,

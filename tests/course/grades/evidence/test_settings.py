@@ -8,7 +8,7 @@ import pytest
 
 from autograder.course.nbgrader.assignments import load_course_settings
 from autograder.course.settings.course_toml import SettingsError, find_settings, warn_once
-from tests.course.evidence.steps import (
+from tests.course.grades.evidence.steps import (
     ALEE,
     GOOD,
     LATE,

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.course.evidence.steps import (
+from tests.course.grades.evidence.steps import (
     BKIM,
     EXTENDED,
     FLAWED,

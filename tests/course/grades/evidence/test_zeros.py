@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from autograder.course.submissions.collection_times import modified_at
-from tests.course.evidence.steps import (
+from tests.course.grades.evidence.steps import (
     ALEE,
     BKIM,
     CANVAS,

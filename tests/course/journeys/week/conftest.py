@@ -9,7 +9,7 @@ import pytest
 
 from tests.course.classes import build_once, use_tiny_lock_suite
 from tests.course.guide import follow
-from tests.course.week.downloads import REAL_TESTS, download
+from tests.course.journeys.week.downloads import REAL_TESTS, download
 
 
 @pytest.fixture

@@ -1,7 +1,7 @@
 """The week's twelve synthetic students, and the files that their instructor downloads.
 
 The formats are those of `whole_term/platforms.py` and `lms/samples/`. To try the week by hand, run
-`python -m tests.course.week.downloads canvas DIRECTORY`.
+`python -m tests.course.journeys.week.downloads canvas DIRECTORY`.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from zoneinfo import ZoneInfo
 
 from autograder.base.catalog import REPOSITORY
 from tests.course.classes import SOLVED
-from tests.course.whole_term.platforms import moodle_duration, touch, write_files
+from tests.course.journeys.whole_term.platforms import moodle_duration, touch, write_files
 from tests.mutants import mutants
 
 ROSTERS = {"canvas": "gradebook.csv", "moodle": "worksheet.csv", "directories": "roster.csv"}

@@ -11,9 +11,9 @@ import pytest
 
 from autograder.base.catalog import GIVEN
 from tests.course import guide
-from tests.course.week.downloads import DOWNLOADED, STUDENTS, at
-from tests.course.week.test_week import GRADES, column, reuse_verdicts
-from tests.course.whole_term.platforms import touch
+from tests.course.journeys.week.downloads import DOWNLOADED, STUDENTS, at
+from tests.course.journeys.week.test_week import GRADES, column, reuse_verdicts
+from tests.course.journeys.whole_term.platforms import touch
 
 pytestmark = [pytest.mark.slow, pytest.mark.snapshot]
 

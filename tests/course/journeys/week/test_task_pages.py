@@ -9,8 +9,8 @@ from zipfile import ZipFile
 import pytest
 
 from tests.course import guide
+from tests.course.journeys.week.test_week import GRADES, column
 from tests.course.screenshots import check_screenshot
-from tests.course.week.test_week import GRADES, column
 
 pytestmark = [pytest.mark.slow, pytest.mark.snapshot]
 

@@ -11,7 +11,7 @@ from zipfile import ZipFile
 import pytest
 
 from tests.course.guide import follow
-from tests.course.week.downloads import FREES_ANY, STUDENTS, TRUSTS_MAYBE, download
+from tests.course.journeys.week.downloads import FREES_ANY, STUDENTS, TRUSTS_MAYBE, download
 from tests.mutants.prices import committed_rows
 
 pytestmark = [pytest.mark.slow, pytest.mark.snapshot]

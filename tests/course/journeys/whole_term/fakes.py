@@ -25,7 +25,7 @@ from autograder.course.submission_files import Submission
 from autograder.grading.provenance import suite_version
 from autograder.grading.source_text import handout_text
 from autograder.grading.tests import tests_by_module
-from tests.course.whole_term.model import POINTS, STUB, Run
+from tests.course.journeys.whole_term.model import POINTS, STUB, Run
 
 
 def solution(student: str, lab: str, version: int, with_other_lab: bool) -> dict[str, bytes]:

@@ -21,8 +21,8 @@ import pytest
 from click.testing import CliRunner, Result
 
 from autograder.__main__ import autograder
-from tests.course.whole_term import fakes, platforms
-from tests.course.whole_term.model import (
+from tests.course.journeys.whole_term import fakes, platforms
+from tests.course.journeys.whole_term.model import (
     CORRECT,
     COURSE,
     DUE,
@@ -34,8 +34,8 @@ from tests.course.whole_term.model import (
     lab_of,
     last_change,
 )
-from tests.course.whole_term.oracle import NeedlessHoldError, Oracle, WrongGradeError
-from tests.course.whole_term.platforms import GRADEBOOK, NOTE, Download, touch, write_files
+from tests.course.journeys.whole_term.oracle import NeedlessHoldError, Oracle, WrongGradeError
+from tests.course.journeys.whole_term.platforms import GRADEBOOK, NOTE, Download, touch, write_files
 
 BATCHES = ("submitted", "late")
 SECRETS = ("autumn", "winter", "spring")

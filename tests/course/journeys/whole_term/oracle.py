@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import NamedTuple
 
-from tests.course.whole_term.model import (
+from tests.course.journeys.whole_term.model import (
     START,
     STUDENTS,
     Account,
@@ -19,7 +19,7 @@ from tests.course.whole_term.model import (
     hours_after,
     last_change,
 )
-from tests.course.whole_term.platforms import Download
+from tests.course.journeys.whole_term.platforms import Download
 
 
 class WrongGradeError(AssertionError):

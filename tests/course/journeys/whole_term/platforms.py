@@ -20,7 +20,7 @@ from io import StringIO
 from pathlib import Path
 from zipfile import ZipFile, ZipInfo
 
-from tests.course.whole_term.model import DUE, STUDENTS, Model, Upload, hours_after, lab_of
+from tests.course.journeys.whole_term.model import DUE, STUDENTS, Model, Upload, hours_after, lab_of
 
 # The instructor copies the directories of "exchange" by hand, each with its timestamp.txt.
 PLATFORMS = ("blackboard", "canvas", "moodle", "git", "exchange")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from tests.course.whole_term.instructor import Instructor
-from tests.course.whole_term.model import DUE, HOUR, STUDENTS, hours_after, last_change
+from tests.course.journeys.whole_term.instructor import Instructor
+from tests.course.journeys.whole_term.model import DUE, HOUR, STUDENTS, hours_after, last_change
 
 _MAX_ROUNDS = 4  # one remedy may reveal the next hold
 

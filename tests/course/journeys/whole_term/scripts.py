@@ -8,8 +8,8 @@ from io import StringIO
 from random import Random
 from typing import Any
 
-from tests.course.whole_term.instructor import SECRETS, STAMPS, Instructor, new_course
-from tests.course.whole_term.model import (
+from tests.course.journeys.whole_term.instructor import SECRETS, STAMPS, Instructor, new_course
+from tests.course.journeys.whole_term.model import (
     CORRECT,
     COURSE,
     DAY,
@@ -20,8 +20,8 @@ from tests.course.whole_term.model import (
     STUDENTS,
     lab_of,
 )
-from tests.course.whole_term.platforms import PLATFORMS
-from tests.course.whole_term.routine import finish, recover
+from tests.course.journeys.whole_term.platforms import PLATFORMS
+from tests.course.journeys.whole_term.routine import finish, recover
 
 *_UNRELIABLE, _PUNCTUAL = STUDENTS
 _PENALTIES = ["10% per day", "2 points per hour", "50%"]

@@ -2,7 +2,7 @@
 
 Each fault runs with one scripted term. To check that the random terms alone catch them all:
 
-    TERM_FAULTS=random pytest tests/course/whole_term/test_planted_faults.py
+    TERM_FAULTS=random pytest tests/course/journeys/whole_term/test_planted_faults.py
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ from autograder.course.grades.doubts import Doubts
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.policy import Policy
 from autograder.course.grades.term import Term
-from tests.course.whole_term import test_scripted_terms as scripted
-from tests.course.whole_term.instructor import Instructor, new_course
-from tests.course.whole_term.model import STUB
-from tests.course.whole_term.oracle import NeedlessHoldError, WrongGradeError
-from tests.course.whole_term.scripts import play, term_with_mishaps, term_without_mishaps
-from tests.course.whole_term.test_random_terms import WITH_MISHAPS, WITHOUT_MISHAPS
+from tests.course.journeys.whole_term import test_scripted_terms as scripted
+from tests.course.journeys.whole_term.instructor import Instructor, new_course
+from tests.course.journeys.whole_term.model import STUB
+from tests.course.journeys.whole_term.oracle import NeedlessHoldError, WrongGradeError
+from tests.course.journeys.whole_term.scripts import play, term_with_mishaps, term_without_mishaps
+from tests.course.journeys.whole_term.test_random_terms import WITH_MISHAPS, WITHOUT_MISHAPS
 
 pytestmark = pytest.mark.slow
 

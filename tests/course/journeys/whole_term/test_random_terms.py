@@ -2,7 +2,7 @@
 
 For a longer search, which also shortens each failing script, set the number of terms:
 
-    TERM_EXAMPLES=1000 pytest -x tests/course/whole_term/test_random_terms.py
+    TERM_EXAMPLES=1000 pytest -x tests/course/journeys/whole_term/test_random_terms.py
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import os
 
 import pytest
 
-from tests.course.whole_term.scripts import (
+from tests.course.journeys.whole_term.scripts import (
     Step,
     failure,
     play,

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.course.whole_term.instructor import Instructor, new_course
-from tests.course.whole_term.model import COURSE, DAY, STUB
-from tests.course.whole_term.platforms import PLATFORMS
-from tests.course.whole_term.routine import finish, recover
+from tests.course.journeys.whole_term.instructor import Instructor, new_course
+from tests.course.journeys.whole_term.model import COURSE, DAY, STUB
+from tests.course.journeys.whole_term.platforms import PLATFORMS
+from tests.course.journeys.whole_term.routine import finish, recover
 
 pytestmark = pytest.mark.slow
 

@@ -1,0 +1,1 @@
+"""Tests that follow an instructor or a student through several packages."""
