@@ -1,12 +1,8 @@
 """The suite of the `exactly_once` lab.
 
-| Module | Job |
-|---|---|
-| `requirements` | states the handout's rules |
-| `harness`, `fakes`, `memory` | start the system under test, inject faults and measure the server |
-| `generated` | generates a server's new, duplicate and old requests |
-| `clerk_audit`, `server_audit` | judge each program by the messages that it received and sent |
-| `causes` | chooses the rule and the program to blame for a failed check |
+The server and the clerk are each tested against a fake of the other, in `harness/fakes.py`.
+`scenarios/generated.py` generates a server's new, duplicate and old requests. After a failure,
+`explanations/causes.py` judges each program by the messages that it received and sent.
 """
 
 MODULES = (

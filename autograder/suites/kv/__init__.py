@@ -1,12 +1,11 @@
 """The suite of the `kv` lab, a versioned key/value store.
 
-| Module | Job |
-|---|---|
-| `requirements` | states the handout's rules |
-| `harness`, `attempts` | start the system under test, and script the faults of a clerk's attempts |
-| `generated` | generates a server's requests and a clerk's overlapping calls |
-| `clerk_audit`, `server_audit` | judge each program by the messages that it received and sent |
-| `causes` | chooses the rule and the program to blame for a failed check |
+Each program is judged by the messages that it received and sent. `checks.py` judges a clerk's calls,
+which can fail a run whose history is correct. A server's replies are searched only after a failure, by
+`explanations/wrong_replies.py`.
+
+`harness/attempts.py` scripts the faults of a clerk's attempts, and `scenarios/generated.py` generates a
+server's requests and a clerk's overlapping calls.
 """
 
 MODULES = (

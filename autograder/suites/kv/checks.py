@@ -8,18 +8,13 @@ then the call's outcome: "lost, PutOk -> Maybe" is a put that raised Maybe after
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from itertools import chain, groupby, pairwise
 
 from autograder.checkers import MAYBE, Operation
-from autograder.checkers.history import short
+from autograder.checkers.history import format_call, short
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.explanations.wrong_replies import (
-    arguments,
-    describe_reply,
-    describe_request,
-    is_plain,
-)
 from autograder.suites.support.clerks.cancellation import CANCELED
 from autograder.suites.support.clerks.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL
 from autograder.suites.support.operations.requests import MISMATCH, MISSING
@@ -36,18 +31,18 @@ def clerk_mistakes(wire: Wire, operations: Iterable[Operation]) -> Iterator[Mist
     """Yield the mistakes in these calls that no behavior of the server excuses."""
     for operation in operations:
         if operation.name in ("get", "put") and operation.error != CANCELED:
-            attempts = Attempts(wire, operation)
+            attempts = ObservedAttempts(wire, operation)
             yield from filter(None, (attempts.wrong_request(), attempts.wrong_outcome()))
 
 
 def timing_mistakes(wire: Wire, operations: Iterable[Operation]) -> Iterator[Mistake]:
     """Yield a mistake for each call that retried too late or too often."""
     for operation in operations:
-        attempts = Attempts(wire, operation)
+        attempts = ObservedAttempts(wire, operation)
         yield from filter(None, (attempts.long_pause(), attempts.high_rate()))
 
 
-class Attempts:
+class ObservedAttempts:
     """The requests that a clerk sent for one operation, and their replies.
 
     They are recognized by their content, because a clerk may send them from any task.
@@ -312,6 +307,27 @@ class Attempts:
             f" The {self._operation.name} sent a {self.extra[0].body.name}." if self.extra else ""
         )
         return f"For {subject}, {'; '.join(fates[-_MAX_FATES:]) or unsent}.{extra}"
+
+
+def arguments(request: StoreBody) -> tuple[str | int, ...]:
+    """Return the arguments of the clerk's method for a request."""
+    return (request.key, request.value, request.version)[: 3 if request.type == "put" else 1]
+
+
+def describe_request(request: StoreBody) -> str:
+    """Describe a request, for example as "get('x')"."""
+    return format_call(request.type, *arguments(request))
+
+
+def describe_reply(reply: StoreBody) -> str:
+    """Describe a reply, for example as "GetOk('a', 1)"."""
+    is_entry = reply.type == "get_ok"
+    return format_call(reply.name, reply.value, reply.version) if is_entry else reply.name
+
+
+def is_plain(text: str) -> bool:
+    """Return whether a string is so ordinary that its form cannot explain a failure."""
+    return re.fullmatch(r"\d|[a-z][a-z\d]{0,8}( [a-z\d.]{1,9}){0,3}", text) is not None
 
 
 def _matches(call: Call, operation: Operation) -> bool:

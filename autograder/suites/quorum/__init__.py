@@ -1,4 +1,4 @@
-"""The suite of the `quorum` lab, a store without a leader. `harness.py` starts the system under test.
+"""The suite of the `quorum` lab, a store without a leader.
 
 The lab fixes its two requests and forbids messages between replicas, so that a test can choose exactly
 which replicas form each quorum without depending on the clerk's design.

@@ -7,7 +7,14 @@ from collections.abc import Collection
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.quorum import requirements as req
-from autograder.suites.quorum.harness.fakes import EMPTY, Entry, Query, Store, reply_in, request_in
+from autograder.suites.quorum.harness.fakes import (
+    EMPTY,
+    Entry,
+    QueryRequest,
+    StoreRequest,
+    reply_in,
+    request_in,
+)
 from autograder.testkit import Cluster, Kind, NodeFault, Violation
 
 _SILENCE = 1_000_000  # microseconds; far more than a replica may take
@@ -38,7 +45,7 @@ def find_cause(cluster: Cluster, replicas: Collection[str], error: Exception) ->
 def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | None:
     """Find a key, value or entry that a program sent although it had never received it."""
     strings = {"", *(text for operation in cluster.history for text in operation.args)}
-    requests: dict[tuple[str, int | None], Query | Store] = {}
+    requests: dict[tuple[str, int | None], QueryRequest | StoreRequest] = {}
     stored: set[tuple[str, Entry]] = set()
     for now, message in (
         (e.now, e.message) for e in cluster.trace.events if e.kind == "send" and e.message
@@ -47,7 +54,7 @@ def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | No
         if message.dest in replicas:
             request = requests[sender, message.msg_id] = request_in(message)
             fields = {"key": request.key}
-            if isinstance(request, Store):
+            if isinstance(request, StoreRequest):
                 fields["value"] = request.value
                 stored.add((request.key, Entry(request.timestamp, request.value)))
             for name, text in fields.items():

@@ -18,7 +18,6 @@ from autograder.suites.quorum.harness.store import (
     Pending,
     Sizes,
     Store,
-    run_during,
     sizes,
     start,
     start_clerks,
@@ -30,6 +29,7 @@ from autograder.suites.quorum.scenarios.conditions import (
     cancel_put_and_get,
     new_case,
 )
+from autograder.suites.quorum.scenarios.workload import run_during
 from autograder.suites.support.operations.rates import first_gap
 from autograder.testkit import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
 

@@ -12,14 +12,9 @@ from typing import NamedTuple
 
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.harness.fakes import EMPTY, Entry
-from autograder.suites.quorum.harness.store import (
-    LONG_VALUE,
-    UNUSUAL_STRINGS,
-    check_final_values,
-    run_during,
-    start,
-)
-from autograder.suites.quorum.scenarios.replica import PAIRS, Replica, start_replica
+from autograder.suites.quorum.harness.replica import PAIRS, Replica, start_replica
+from autograder.suites.quorum.harness.store import LONG_VALUE, UNUSUAL_STRINGS, start
+from autograder.suites.quorum.scenarios.workload import check_final_values, run_during
 from autograder.testkit import (
     Cluster,
     Member,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from itertools import combinations
 
-from autograder.suites.quorum.checks import only
+from autograder.suites.quorum.checks.monitor import only
 from autograder.suites.quorum.harness.store import (
     FAST,
     LONG_VALUE,

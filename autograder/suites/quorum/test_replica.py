@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.quorum.harness.fakes import EMPTY, Entry
+from autograder.suites.quorum.harness.replica import PAIRS, start_replica
 from autograder.suites.quorum.harness.store import LONG_VALUE, UNUSUAL_STRINGS
-from autograder.suites.quorum.scenarios.replica import PAIRS, start_replica
 from autograder.testkit import GAPS, Cluster, cases, enforces, points
 
 

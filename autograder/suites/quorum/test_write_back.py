@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from autograder.suites.quorum.checks import WRITE_BACK, only
+from autograder.suites.quorum.checks.monitor import WRITE_BACK, only
 from autograder.suites.quorum.harness.fakes import Entry
 from autograder.suites.quorum.harness.store import (
     FAST,

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from itertools import combinations
 
-from autograder.suites.quorum.checks import TIMESTAMPS
+from autograder.suites.quorum.checks.monitor import TIMESTAMPS
 from autograder.suites.quorum.harness.fakes import Entry
 from autograder.suites.quorum.harness.store import (
     CANCEL_AFTER,

@@ -1,13 +1,15 @@
 """The suite of the replicated store: single servers, the clerk and whole groups.
 
 The student's servers run on the fake Raft of `support/groups/fake_raft.py`, so the test decides who is the
-leader and which entries commit. `services.py` performs elections and commits one by one, and the groups
-from `group.py` perform them automatically while faults are injected.
+leader and which entries commit. `harness/services.py` performs elections and commits one by one, and the
+groups from `harness/group.py` perform them automatically while faults are injected.
 
 A server receives its Raft as a class, so that a test can substitute another. The suite also runs `Rsm`
 with a counter, because repeating a command changes neither of the lab's stores.
 
-Several tests end with random walks: `log_walk.py` varies the log, and `contracts.py` the calls.
+Several tests end with random walks: `scenarios/log_walk.py` varies the log, and
+`scenarios/contract_walks.py` the calls. Each scenario states the replies that it expects, so the suite has
+no separate checks.
 """
 
 MODULES = ("test_submit", "test_snapshots", "test_clerk", "test_groups", "test_once")

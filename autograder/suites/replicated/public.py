@@ -3,7 +3,7 @@
 from autograder.suites.replicated.harness.group import start_group, start_own, start_workload
 from autograder.suites.replicated.harness.servers import SERVER, ManualGroup, start
 from autograder.suites.replicated.pictures.play import Game
-from autograder.suites.replicated.test_groups import split
+from autograder.suites.replicated.scenarios.faults import split
 from autograder.suites.support.groups.fake_raft import Server
 from autograder.suites.support.groups.group import Group, Workload
 from autograder.suites.support.operations.requests import Request

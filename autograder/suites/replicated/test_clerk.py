@@ -11,9 +11,13 @@ from typing import Any, NamedTuple
 from autograder.checkers import MAYBE
 from autograder.cluster.runner.final_checks import spread
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.checks import EXACT_CLERK, SHARED_CLERK, walk_clerks
 from autograder.suites.replicated.explanations import diagnose_clerk
 from autograder.suites.replicated.harness.fakes import Attempt, FakeGroup
+from autograder.suites.replicated.scenarios.contract_walks import (
+    EXACT_CLERK,
+    SHARED_CLERK,
+    walk_clerks,
+)
 from autograder.suites.support.clerks.versioned_clerk import is_harmless_maybe
 from autograder.suites.support.explanations.attempts import describe_attempts
 from autograder.suites.support.groups.scripted_group import skip_time
@@ -54,7 +58,7 @@ _LONG_SEARCH = 5  # seconds without a leader, in which a clerk tries every serve
 _PAUSE_TIME = 300  # seconds for which a clerk is paused
 
 
-class Kind(NamedTuple):
+class OperationKind(NamedTuple):
     """A clerk operation to test.
 
     `args` builds the call from a new key, and `outcome` is its result without faults.
@@ -64,16 +68,16 @@ class Kind(NamedTuple):
     outcome: Outcome
 
 
-_PUT = Kind(lambda new: ("put", new, "a", 0), OK)
-GET = Kind(lambda new: ("get", "x"), ("a", 1))
-_STALE_PUT = Kind(lambda new: ("put", "x", "a", 0), MISMATCH)
-_ABSENT_PUT = Kind(lambda new: ("put", new, "a", 1), MISSING)
+_PUT = OperationKind(lambda new: ("put", new, "a", 0), OK)
+GET = OperationKind(lambda new: ("get", "x"), ("a", 1))
+_STALE_PUT = OperationKind(lambda new: ("put", "x", "a", 0), MISMATCH)
+_ABSENT_PUT = OperationKind(lambda new: ("put", new, "a", 1), MISSING)
 _KINDS = {
     "a put": _PUT,
     "a get": GET,
     "a put with an old version": _STALE_PUT,
     "a put of an absent key": _ABSENT_PUT,
-    "a get of an absent key": Kind(lambda new: ("get", new), MISSING),
+    "a get of an absent key": OperationKind(lambda new: ("get", new), MISSING),
 }
 _FAULTS = {f"an attempt {fault.value}": fault for fault in Attempt if fault is not Attempt.SUCCESS}
 
@@ -96,13 +100,13 @@ async def _verify(group: FakeGroup, clerk: Session) -> None:
         await _expect(group, clerk, invoke(clerk, "get", key), GET, _DEFAULT_LIMIT)
 
 
-async def begin(group: FakeGroup, clerk: Session, kind: Kind) -> Request:
+async def begin(group: FakeGroup, clerk: Session, kind: OperationKind) -> Request:
     """Start an operation once the previous one has no request in flight."""
     await asyncio.sleep(_IN_FLIGHT)
     return invoke(clerk, *kind.args(f"k{len(group.attempts)}"))
 
 
-async def run(group: FakeGroup, clerk: Session, kind: Kind, seconds: float) -> None:
+async def run(group: FakeGroup, clerk: Session, kind: OperationKind, seconds: float) -> None:
     """Run an operation, which must end with `kind.outcome` within `seconds`.
 
     Use it only where a failed attempt cannot have been executed.
@@ -111,7 +115,7 @@ async def run(group: FakeGroup, clerk: Session, kind: Kind, seconds: float) -> N
 
 
 async def _expect(
-    group: FakeGroup, clerk: Session, operation: Request, kind: Kind, seconds: float
+    group: FakeGroup, clerk: Session, operation: Request, kind: OperationKind, seconds: float
 ) -> None:
     """Require the leader's result, or a needless `Maybe`, which only `test_what_is_a_maybe` rejects."""
     try:
@@ -123,7 +127,7 @@ async def _expect(
             raise
 
 
-async def _run_in_one_request(group: FakeGroup, clerk: Session, kind: Kind) -> None:
+async def _run_in_one_request(group: FakeGroup, clerk: Session, kind: OperationKind) -> None:
     operation, earlier = await begin(group, clerk, kind), len(group.attempts)
     await _expect(group, clerk, operation, kind, _FIND_LIMIT)
     if (sent := len(group.attempts) - earlier) > 1:
@@ -211,7 +215,7 @@ class _SearchWalk(Walk):
         self.log(f"{self._clerk.id} calls {name}")
         await self._finish(await begin(self._group, self._clerk, kind), kind, seconds)
 
-    async def _finish(self, operation: Request, kind: Kind, seconds: float) -> None:
+    async def _finish(self, operation: Request, kind: OperationKind, seconds: float) -> None:
         limit = _MAX_OUTAGE if self._counts_requests else seconds
         await _expect(self._group, self._clerk, operation, kind, limit)
         await self.verify()
@@ -303,7 +307,7 @@ async def test_tasks_share_a_clerk(cluster: Cluster) -> None:
     await walk_clerks(cluster, CLERK, SHARED_CLERK, walks=12)
 
 
-def _outcomes(kind: Kind, fault: Attempt) -> list[Outcome]:
+def _outcomes(kind: OperationKind, fault: Attempt) -> list[Outcome]:
     """Return the allowed outcomes of an operation if one of its attempts had this fault."""
     if fault is Attempt.NOT_LEADER:
         return [kind.outcome]
@@ -336,7 +340,7 @@ async def test_nobody_leads_for_long(cluster: Cluster) -> None:
 
 
 async def _run_during_outage(
-    group: FakeGroup, clerk: Session, kind: Kind, servers: list[str], requests: int
+    group: FakeGroup, clerk: Session, kind: OperationKind, servers: list[str], requests: int
 ) -> None:
     """Elect a leader only after an operation has sent `requests` requests, or after ten minutes.
 

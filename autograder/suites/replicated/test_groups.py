@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from functools import partial
 from itertools import count
 
@@ -11,11 +10,18 @@ from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.explanations import slow_puts
 from autograder.suites.replicated.harness.group import (
     CLERK,
+    FIRST_LIMIT,
     start_group,
     start_monitored,
     start_workload,
 )
 from autograder.suites.replicated.harness.services import MAX_LOG, PADDING
+from autograder.suites.replicated.scenarios.faults import (
+    all_faults,
+    crash_leaders,
+    cut_power,
+    split,
+)
 from autograder.suites.support.clerks.versioned_clerk import Clerk
 from autograder.suites.support.groups.group import LOSSY_OPERATION_LIMIT, Group, Workload
 from autograder.suites.support.operations.stalls import end_after_stall
@@ -32,51 +38,7 @@ from autograder.testkit import (
 )
 
 INVARIANTS = "What must always hold"
-FIRST_LIMIT = 15.0  # seconds for an operation before any fault
 _MIN_THROUGHPUT = 100  # sequential puts per second that one clerk must achieve
-
-
-async def crash_leaders(shop: Workload) -> None:
-    """Crash and restart six successive leaders."""
-    group, cluster = shop.group, shop.group.cluster
-    for _ in cluster.rounds(6):
-        leader = await group.wait_for_leader()
-        await asyncio.sleep(cluster.random.uniform(0, 0.3))
-        with shop.fault():
-            await group.crash(leader)
-            await asyncio.sleep(cluster.random.uniform(0.2, 0.8))
-            await group.restart(leader)
-
-
-async def split(shop: Workload) -> None:
-    """Partition six successive leaders into a minority, where each still believes it is the leader."""
-    group, cluster = shop.group, shop.group.cluster
-    for _ in cluster.rounds(6):
-        leader = await group.wait_for_leader()
-        others = [server for server in group.servers if server is not leader]
-        minority = leader, *cluster.random.sample(others, cluster.random.randrange(2))
-        with shop.fault(), group.split_off(*minority):
-            await asyncio.sleep(cluster.random.uniform(0.3, 1.0))
-        await asyncio.sleep(cluster.random.uniform(0, 0.3))
-
-
-async def cut_power(shop: Workload, times: int = 3) -> None:
-    """Cut the power of all servers at once and restart them, several times."""
-    group, cluster = shop.group, shop.group.cluster
-    for _ in cluster.rounds(times):
-        await group.settle()
-        await asyncio.sleep(cluster.random.uniform(0.5, 1.5))
-        with shop.fault():
-            await group.lose_power()
-            await asyncio.sleep(cluster.random.uniform(0.1, 0.5))
-            await group.restart(*group.servers)
-
-
-async def all_faults(shop: Workload) -> None:
-    """Inject partitions, then leader crashes, and then a power loss."""
-    await split(shop)
-    await crash_leaders(shop)
-    await cut_power(shop, times=1)
 
 
 async def _start_clients(group: Group, clerks: int, readers: int = 0) -> Workload:

@@ -10,18 +10,18 @@ from pathlib import Path
 
 from autograder.checkers import KeyValue
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.checks import ONCE_CLERK, walk_clerks
-from autograder.suites.replicated.harness.group import start_group
+from autograder.suites.replicated.harness.group import FIRST_LIMIT, start_group
 from autograder.suites.replicated.harness.services import (
     MAX_LOG,
     ONCE_SERVER,
     RETRY_LIMIT,
     OnceGroup,
-    Operation,
+    OnceOperation,
     start_once,
 )
+from autograder.suites.replicated.scenarios.contract_walks import ONCE_CLERK, walk_clerks
+from autograder.suites.replicated.scenarios.faults import all_faults
 from autograder.suites.replicated.scenarios.store_walks import walk_servers
-from autograder.suites.replicated.test_groups import FIRST_LIMIT, all_faults
 from autograder.suites.support.groups.group import Group, Workload
 from autograder.suites.support.groups.scripted_group import (
     LOG_STATES,
@@ -150,16 +150,20 @@ async def test_snapshot_knows_what_was_answered(cluster: Cluster) -> None:
 
 
 # Each schedule executes `write` once and then `other`, and returns the attempts that await a reply.
-Schedule = Callable[[OnceGroup, Operation, Operation], Awaitable[list[Request]]]
+Schedule = Callable[[OnceGroup, OnceOperation, OnceOperation], Awaitable[list[Request]]]
 
 
-async def _both_in_the_log(group: OnceGroup, write: Operation, other: Operation) -> list[Request]:
+async def _both_in_the_log(
+    group: OnceGroup, write: OnceOperation, other: OnceOperation
+) -> list[Request]:
     first, between, second = [await group.send(*operation) for operation in (write, other, write)]
     await group.finish(first, between, second)
     return [first, second]
 
 
-async def _in_one_step(group: OnceGroup, write: Operation, other: Operation) -> list[Request]:
+async def _in_one_step(
+    group: OnceGroup, write: OnceOperation, other: OnceOperation
+) -> list[Request]:
     with group.cluster.network.hold(lambda message: message.src == write.client) as hold:
         attempts = [group.request(group.leader, *write) for _ in range(2)]
         await hold.wait(_OPERATION_LIMIT, "the test sends two requests", number=2)

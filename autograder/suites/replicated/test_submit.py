@@ -1,13 +1,13 @@
 """A server replies to a request only when the request's own log entry has committed.
 
-The test controls the log. Most tests run the `scenarios` in every state that needs no snapshot.
+The test controls the log. Most tests run `scenarios/reply_rules.py` in every state that needs no snapshot.
 """
 
 from __future__ import annotations
 
-from autograder.suites.replicated.checks import check_store_contract
 from autograder.suites.replicated.harness.services import KVGroup, start_kv
 from autograder.suites.replicated.scenarios import reply_rules
+from autograder.suites.replicated.scenarios.contract_walks import check_store_contract
 from autograder.suites.replicated.scenarios.races import LOG_RACES, run_races
 from autograder.suites.replicated.scenarios.reply_rules import MAX_COMMIT_DELAY, Scenario
 from autograder.suites.replicated.scenarios.store_walks import walk_servers

@@ -1,8 +1,9 @@
 """The suite of the sharded store: replica groups, the clerk, the shard controller and the whole system.
 
-`scripted.py` tests the student's servers alone, `fakes.py` and `move_checking_groups.py` provide
-fake groups for the clerk and the controller, and `deployment.py` runs everything together. Each
-program also has a random walk. The lab's class for the shard controller is `Mover`.
+`harness/scripted.py` tests the student's servers alone, and `harness/deployment.py` runs everything
+together. The clerk runs on the fake groups of `harness/fakes.py`, and the controller on those of
+`checks/move_checking_groups.py`, which check each of its steps. Each program also has a random walk. The
+lab's class for the shard controller is `Mover`.
 """
 
 MODULES = (

@@ -12,7 +12,7 @@ from autograder.suites.shards.harness.clerks import (
     IN_FLIGHT,
     LONG_WAIT,
     ClerkHarness,
-    Kind,
+    OperationKind,
     start,
 )
 from autograder.suites.shards.harness.configs import SHARDS, Config
@@ -23,12 +23,12 @@ from autograder.suites.support.scenarios.walks import run_walks
 from autograder.suites.support.stores.store_models import TEXTS
 from autograder.testkit import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
 
-GET, _PUT = Kind(True, "get", (), ("a", 1)), Kind(True, "put", ("b", 1), OK)
+GET, _PUT = OperationKind(True, "get", (), ("a", 1)), OperationKind(True, "put", ("b", 1), OK)
 _KINDS = {
     "a get": GET,
     "a put": _PUT,
-    "a get of an absent key": Kind(False, "get", (), MISSING),
-    "a put with an old version": Kind(True, "put", ("b", 0), MISMATCH),
+    "a get of an absent key": OperationKind(False, "get", (), MISSING),
+    "a put with an old version": OperationKind(True, "put", ("b", 0), MISMATCH),
 }
 
 
@@ -43,7 +43,7 @@ async def _visit_shards(harness: ClerkHarness) -> None:
         harness.clerk = next(harness.clerks)
         await harness.run(kind, 0)
         await harness.run_directly(_PUT, 0)
-        await harness.run_directly(Kind(False, "put", ("b", 1), MISSING), 0)
+        await harness.run_directly(OperationKind(False, "put", ("b", 1), MISSING), 0)
 
 
 @points(3)
@@ -123,7 +123,7 @@ async def test_clerk_follows_a_shard(cluster: Cluster, is_random: bool) -> None:
         await _answer_from_both_groups(harness, kind, gap)
 
 
-async def _answer_from_both_groups(harness: ClerkHarness, kind: Kind, gap: int) -> None:
+async def _answer_from_both_groups(harness: ClerkHarness, kind: OperationKind, gap: int) -> None:
     """Move a shard between the requests of a clerk that asks both groups, and reply in one step."""
     cluster, harness.clerk = harness.cluster, next(harness.clerks)
     [(old, new)] = await harness.announce(0)

@@ -11,6 +11,11 @@ from autograder.suites.shards import requirements as req
 from autograder.suites.shards.harness.configs import SHARDS, Config
 from autograder.suites.shards.harness.controllers import CHANGE_LIMIT, STEPS, ControllerHarness
 from autograder.suites.shards.harness.outages import await_backoff, outlast
+from autograder.suites.shards.scenarios.reconfigurations import (
+    change_with_outages,
+    change_without_faults,
+    recover,
+)
 from autograder.suites.support.operations.requests import OK
 from autograder.suites.support.stores.fake_store import (
     HandledRequest,
@@ -45,7 +50,7 @@ async def test_groups_join_and_leave(cluster: Cluster) -> None:
     harness = ControllerHarness(cluster, _MANY_GROUPS)
     controller, groups = await harness.start_controller(), "AB"
     harness.deviations.enforce(req.BALANCED, req.DELETES)
-    await harness.change_without_faults(controller)
+    await change_without_faults(harness, controller)
 
     async def change(name: str, group: str) -> None:
         nonlocal groups
@@ -122,10 +127,10 @@ async def test_no_step_is_left_out(cluster: Cluster) -> None:
     with harness.down_at("install", _SHORT_OUTAGE):
         await harness.begin(first, "join", "A").expect(OK, within=_SHORT_OUTAGE + CHANGE_LIMIT)
     harness.check("A")
-    await harness.change_without_faults(controller)
+    await change_without_faults(harness, controller)
     harness.deviations.enforce(req.DELETES)
     for step in cases(cluster, {f"down at {rpc}": rpc for rpc in STEPS}):
-        await harness.change_with_outages(controller, step, _SHORT_OUTAGE)
+        await change_with_outages(harness, controller, step, _SHORT_OUTAGE)
     await harness.change(controller, "join", "C")
     with harness.down_at("delete"):
         leaving = harness.begin(controller, "leave", "C")
@@ -230,10 +235,10 @@ async def test_work_is_finished(cluster: Cluster) -> None:
     """A controller completes a crashed controller's reconfiguration, from any step, before its own."""
     harness = ControllerHarness(cluster, "ABCDE")
     controller = await harness.start_controller()
-    await harness.change_without_faults(controller)
-    await harness.change_with_outages(controller, "delete", _RECOVERY_OUTAGE)
+    await change_without_faults(harness, controller)
+    await change_with_outages(harness, controller, "delete", _RECOVERY_OUTAGE)
     harness.deviations.enforce(req.DELETES)
-    await harness.recover(controller)
+    await recover(harness, controller)
     progress: dict[str, Callable[[int], int]] = {
         "no step was done": lambda shard: 0,
         "some steps were done": lambda shard: shard % 4,

@@ -11,6 +11,11 @@ from autograder.suites.shards import requirements as req
 from autograder.suites.shards.harness.controllers import CHANGE_LIMIT, ControllerHarness
 from autograder.suites.shards.harness.deployment import deploy
 from autograder.suites.shards.scenarios.controller_walk import GROUPS, OPPOSITE, ControllerWalk
+from autograder.suites.shards.scenarios.reconfigurations import (
+    change_with_outages,
+    change_without_faults,
+    recover,
+)
 from autograder.suites.shards.test_mover import groups_after, maybe_at_first
 from autograder.suites.shards.test_moves import join_initial_groups
 from autograder.suites.support.operations.requests import OK
@@ -175,9 +180,9 @@ async def test_late_mover_undoes_nothing(cluster: Cluster, doubtful: bool) -> No
     """
     harness = ControllerHarness(cluster, GROUPS)
     controllers = [await harness.start_controller() for _ in range(3)]
-    await harness.change_without_faults(controllers[0])
-    await harness.change_with_outages(controllers[0], "delete", 1.1)
-    await harness.recover(controllers[0])
+    await change_without_faults(harness, controllers[0])
+    await change_with_outages(harness, controllers[0], "delete", 1.1)
+    await recover(harness, controllers[0])
     harness.deviations.enforce(req.BALANCED, req.DELETES)
     await run_walks(cluster, lambda _: ControllerWalk(harness, controllers, doubtful), 20, steps=10)
     with script(cluster):

@@ -13,8 +13,8 @@ from autograder.suites.shards.harness.scripted import (
     NO_FAULTS,
     RETRYABLE,
     Get,
-    Operation,
     ShardGroup,
+    ShardOperation,
     Step,
     commit_together,
     conditions,
@@ -126,7 +126,7 @@ async def test_only_the_log_knows(cluster: Cluster) -> None:
     await group.create(5)
     await _create_among_rejections(group, key, absent)
     config = next(group.clients.configs)
-    operations: dict[str, Operation] = {
+    operations: dict[str, ShardOperation] = {
         "a get": Get(key),
         "a put": group.clients.put("ann", key, "b", 1),
         "a freeze": Step("freeze", 5, config),

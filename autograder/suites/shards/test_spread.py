@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from autograder.suites.shards.checks.assignments import random_changes
+from autograder.suites.shards.harness.spreader import random_changes
 from autograder.testkit import Cluster, enforces, points
 
 

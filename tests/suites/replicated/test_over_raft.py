@@ -15,11 +15,8 @@ from autograder.cluster import Cluster
 from autograder.cluster.runner.variants import Test
 from autograder.cluster.runner.violation import assert_linearizable
 from autograder.suites.replicated.harness.group import CLERK, start_own, start_workload
-from autograder.suites.replicated.test_groups import (
-    MAX_LOG,
-    all_faults,
-    split,
-)
+from autograder.suites.replicated.harness.services import MAX_LOG
+from autograder.suites.replicated.scenarios.faults import all_faults, split
 from autograder.suites.support.groups.group import Workload
 from tests.helpers import USUAL_SEED, run_on
 

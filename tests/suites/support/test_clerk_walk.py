@@ -2,7 +2,7 @@
 
 import pytest
 
-from autograder.suites.replicated.checks import EXACT_CLERK
+from autograder.suites.replicated.scenarios.contract_walks import EXACT_CLERK
 from autograder.suites.support.clerks.walk import (
     LOST_REPLY,
     LOST_REQUEST,

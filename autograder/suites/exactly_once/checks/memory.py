@@ -1,4 +1,4 @@
-"""Measurement of the growth of the server's memory."""
+"""The checks of the growth of the server's memory."""
 
 from __future__ import annotations
 

@@ -1,20 +1,13 @@
-"""The judge of a clerk, which compares each call with its requests and their replies."""
+"""The check of a clerk's request IDs, which can be wrong without any effect on the history."""
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Iterator
 
 from autograder.checkers import Operation
-from autograder.checkers.history import short
+from autograder.checkers.history import format_call, short
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.explanations.wrong_replies import (
-    OPERATIONS,
-    arguments,
-    describe_request,
-)
 from autograder.suites.support.clerks.cancellation import CANCELED
-from autograder.suites.support.explanations.last_requests import describe_requests
 from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire, is_pending
 from autograder.testkit import Requirement
 
@@ -79,41 +72,11 @@ def _relation(wire: Wire, first: Operation, second: Operation) -> tuple[Requirem
     return req.NEW_NUMBER, "a later operation"
 
 
-def call_mistakes(wire: Wire) -> Iterator[Mistake]:
-    """Yield each operation whose requests or result differ from its arguments or replies."""
-    sent: dict[int, list[Call]] = defaultdict(list)
-    for call in wire.calls:
-        sent[id(call.operation)].append(call)
-    for operation in wire.cluster.history if wire.cluster.sessions else ():
-        if operation.name in OPERATIONS and (found := _compare(operation, sent[id(operation)])):
-            requests = describe_requests(wire, operation, "It")
-            proof = f"{operation.client}'s {operation} {found[1]}.\n{requests}"
-            yield Mistake(found[0], proof.strip(), operation.client, moment=operation.returned)
+def arguments(request: StoreBody) -> tuple[str, ...]:
+    """Return the arguments of the clerk's method for a request."""
+    return (request.key,) if request.type == "get" else (request.key, request.value)
 
 
-def _compare(operation: Operation, calls: list[Call]) -> tuple[Requirement, str] | None:
-    own = [call for call in calls if call.body.type == operation.name]
-    requests = [*dict.fromkeys(call.body for call in own)]
-    if len(requests) > 1 and operation.name != "get":
-        other = "" if requests[0].client == requests[1].client else " with another client ID"
-        return (
-            req.SAME_REQUEST,
-            f"sent {', and then '.join(map(describe_request, requests[:2]))}{other}",
-        )
-    if requests and arguments(requests[0]) != operation.args:
-        return req.SAME_STRINGS, f"sent {describe_request(requests[0])}"
-    if operation.returned is None or operation.error is not None:
-        return None
-    replies = [reply for call in own if (reply := call.reply_during(operation))]
-    results = [reply.value or reply.old for reply in replies if reply.code is None]
-    if not results:
-        return (
-            req.REPORTS_REPLY,
-            f"returned without a successful reply to any {operation.name} request",
-        )
-    if (operation.result or "") not in results:
-        return (
-            req.SAME_STRINGS,
-            f"received {short(results[-1])}, but returned {short(operation.result)}",
-        )
-    return None
+def describe_request(request: StoreBody) -> str:
+    """Describe a request, for example as "get('k') number 2"."""
+    return f"{format_call(request.type, *arguments(request))} number {request.number}"

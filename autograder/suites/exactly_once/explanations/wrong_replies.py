@@ -6,8 +6,9 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from autograder.checkers.history import format_call, short
+from autograder.checkers.history import short
 from autograder.suites.exactly_once import requirements as req
+from autograder.suites.exactly_once.checks.request_ids import describe_request
 from autograder.suites.support.operations.requests import OLD_REQUEST
 from autograder.suites.support.operations.wire import Mistake, StoreBody, Wire
 from autograder.testkit import Requirement
@@ -136,13 +137,3 @@ def _blame(
     expected = "succeed" if correct is None else f"be {short(correct)}"
     proof = f"Related replies of {wire.server}; the last one should {expected}:\n{rows}"
     return Mistake(broken, proof, wire.server, moment=suspect.now)
-
-
-def arguments(request: StoreBody) -> tuple[str, ...]:
-    """Return the arguments of the clerk's method for a request."""
-    return (request.key,) if request.type == "get" else (request.key, request.value)
-
-
-def describe_request(request: StoreBody) -> str:
-    """Describe a request, for example as "get('k') number 2"."""
-    return f"{format_call(request.type, *arguments(request))} number {request.number}"

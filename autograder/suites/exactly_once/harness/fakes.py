@@ -58,7 +58,7 @@ class NumberingClerk(fake_clerk.FakeClerk):
         return result
 
 
-class Request(msgspec.Struct):
+class _Request(msgspec.Struct):
     """The wire format of a request."""
 
     type: str
@@ -75,7 +75,7 @@ class TableEntry(NamedTuple):
     reply: dict[str, Any]
 
 
-_decode_request = msgspec.json.Decoder(Request).decode
+_decode_request = msgspec.json.Decoder(_Request).decode
 
 
 class FakeServer:
@@ -96,7 +96,7 @@ class FakeServer:
             return
         send_reply(self._cluster, message, self._reply_to(request))
 
-    def _reply_to(self, request: Request) -> dict[str, Any]:
+    def _reply_to(self, request: _Request) -> dict[str, Any]:
         """Return the reply to a request, and apply the request unless it is a duplicate or old."""
         if request.type == "get":  # changes nothing, so its number does not matter
             return self._apply(request)
@@ -107,7 +107,7 @@ class FakeServer:
             self._table[request.client] = last = TableEntry(request.number, self._apply(request))
         return last.reply
 
-    def _apply(self, request: Request) -> dict[str, Any]:
+    def _apply(self, request: _Request) -> dict[str, Any]:
         old = self._values.get(request.key, "")
         match request.type:
             case "get":

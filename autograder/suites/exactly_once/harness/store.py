@@ -12,7 +12,7 @@ from autograder.checkers import KeyValue, Operation
 from autograder.checkers.history import short
 from autograder.cluster.message_faults import describe_losses
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.checks.clerk import numbering_mistakes
+from autograder.suites.exactly_once.checks.request_ids import numbering_mistakes
 from autograder.suites.exactly_once.explanations.causes import find_mistake
 from autograder.suites.exactly_once.harness.fakes import (
     OPERATION_TIMEOUT,

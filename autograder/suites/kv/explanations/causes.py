@@ -8,13 +8,14 @@ from itertools import chain
 from autograder.checkers import Operation
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.checks import Attempts, clerk_mistakes, timing_mistakes
-from autograder.suites.kv.explanations.wrong_replies import (
+from autograder.suites.kv.checks import (
+    ObservedAttempts,
     arguments,
+    clerk_mistakes,
     describe_request,
-    is_documented,
-    server_mistake,
+    timing_mistakes,
 )
+from autograder.suites.kv.explanations.wrong_replies import is_documented, server_mistake
 from autograder.suites.support.explanations.causes import (
     blame_delay,
     blame_pace,
@@ -69,7 +70,7 @@ def _audit(wire: Wire, error: Exception, history: list[Operation]) -> Mistake | 
         suspects, delay = [each for each in history if each.returned is None], req.FINISHES
     mistakes = chain(
         clerk_mistakes(wire, suspects),
-        (Attempts(wire, each).long_pause() for each in suspects if each.returned is None),
+        (ObservedAttempts(wire, each).long_pause() for each in suspects if each.returned is None),
         [server_mistake(wire), _error_reply(wire, evidence_of(error))],
         clerk_mistakes(wire, history),
     )
@@ -88,7 +89,7 @@ def _audit(wire: Wire, error: Exception, history: list[Operation]) -> Mistake | 
     if not suspects:
         # A fake clerk gets an unexpected result, but no reply is provably wrong.
         return Mistake(req.DOCUMENTED_OUTCOME)
-    failed, attempts = suspects[0], Attempts(wire, suspects[0])
+    failed, attempts = suspects[0], ObservedAttempts(wire, suspects[0])
     if failed.name == "put" and attempts.extra:
         # A put sends a Get first. The test drops that reply and expects Maybe, but the Put
         # succeeds.
@@ -102,7 +103,7 @@ def explain_result_type(cluster: Cluster, server: str, error: Exception) -> Exce
     pending = [each for each in cluster.history if each.client == client and each.returned is None]
     if len(pending) != 1:
         return None
-    attempts = Attempts(Wire(cluster, server), pending[0])
+    attempts = ObservedAttempts(Wire(cluster, server), pending[0])
     broken = req.KEEPS_RETRYING if attempts.is_unanswered else req.DOCUMENTED_OUTCOME
     return broken.broken(f"{error}\n{attempts}", pending, at_fault=client)
 
@@ -110,7 +111,7 @@ def explain_result_type(cluster: Cluster, server: str, error: Exception) -> Exce
 def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> Mistake:
     if not suspects:
         return blame_delay(wire, requirement, req.SERVER_REPLIES, "")
-    attempts = Attempts(wire, suspects[0])
+    attempts = ObservedAttempts(wire, suspects[0])
     if attempts.has_outcome and suspects[0].returned is None:
         # A Put gets PreconditionFailed, and the clerk keeps sending it.
         return Mistake(req.ENDS_AT_REPLY, str(attempts), suspects[0].client)

@@ -5,7 +5,6 @@ The comment at a branch is an example of a run that reaches it, with the server'
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from collections.abc import Iterator
 from difflib import SequenceMatcher
@@ -14,8 +13,9 @@ from typing import NamedTuple
 
 from autograder.base.wording import counted
 from autograder.checkers import Operation, VersionedStore, check
-from autograder.checkers.history import format_call, short
+from autograder.checkers.history import short
 from autograder.suites.kv import requirements as req
+from autograder.suites.kv.checks import arguments, describe_reply, describe_request, is_plain
 from autograder.suites.support.operations.requests import MISMATCH, MISSING
 from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire, most_serious
 from autograder.testkit import Requirement, Verdict
@@ -31,31 +31,10 @@ class _Past(NamedTuple):
     others: list[str]
 
 
-def arguments(request: StoreBody) -> tuple[str | int, ...]:
-    """Return the arguments of the clerk's method for a request."""
-    return (request.key, request.value, request.version)[: 3 if request.type == "put" else 1]
-
-
-def describe_request(request: StoreBody) -> str:
-    """Describe a request, for example as "get('x')"."""
-    return format_call(request.type, *arguments(request))
-
-
-def describe_reply(reply: StoreBody) -> str:
-    """Describe a reply, for example as "GetOk('a', 1)"."""
-    is_entry = reply.type == "get_ok"
-    return format_call(reply.name, reply.value, reply.version) if is_entry else reply.name
-
-
 def is_documented(request: StoreBody, reply: StoreBody) -> bool:
     """Return whether the handout has this kind of reply for this kind of request."""
     codes = {"get": (None, MISSING), "put": (None, MISSING, MISMATCH)}
     return reply.code in codes.get(request.type, ())
-
-
-def is_plain(text: str) -> bool:
-    """Return whether a string is so ordinary that its form cannot explain a failure."""
-    return re.fullmatch(r"\d|[a-z][a-z\d]{0,8}( [a-z\d.]{1,9}){0,3}", text) is not None
 
 
 def server_mistake(wire: Wire) -> Mistake | None:

@@ -17,7 +17,7 @@ from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.harness.fakes import (
     ZERO,
     Entry,
-    Store,
+    StoreRequest,
     Timestamp,
     reply_in,
     request_in,
@@ -187,7 +187,9 @@ class Monitor:
     def _on_request(self, message: Message, now: int) -> None:
         request = request_in(message)
         key = request.key
-        stored = Entry(request.timestamp, request.value) if isinstance(request, Store) else None
+        stored = (
+            Entry(request.timestamp, request.value) if isinstance(request, StoreRequest) else None
+        )
         running = tuple(self._running[message.src, key])
         if stored and stored.timestamp != ZERO:
             self._entries[key][stored] = None

@@ -28,7 +28,7 @@ class Entry(NamedTuple):
 EMPTY = Entry(ZERO, "")
 
 
-class Query(msgspec.Struct, tag_field="type", tag="query"):
+class QueryRequest(msgspec.Struct, tag_field="type", tag="query"):
     """The wire format of a `Query`."""
 
     key: str
@@ -41,7 +41,7 @@ class QueryOk(msgspec.Struct, tag_field="type", tag="query_ok"):
     value: str
 
 
-class Store(msgspec.Struct, tag_field="type", tag="store"):
+class StoreRequest(msgspec.Struct, tag_field="type", tag="store"):
     """The wire format of a `Store`."""
 
     key: str
@@ -49,14 +49,14 @@ class Store(msgspec.Struct, tag_field="type", tag="store"):
     value: str
 
 
-_decode = msgspec.json.Decoder(Query | Store).decode
+_decode = msgspec.json.Decoder(QueryRequest | StoreRequest).decode
 _decode_reply = msgspec.json.Decoder(QueryOk).decode
 
 
-def request_in(message: Message) -> Query | Store:
+def request_in(message: Message) -> QueryRequest | StoreRequest:
     """Decode a clerk's request, or raise `NodeFault` if it is of another kind."""
     try:
-        request: Query | Store = _decode(decode_envelope(message.line).body)
+        request: QueryRequest | StoreRequest = _decode(decode_envelope(message.line).body)
     except DECODE_ERRORS as error:
         raise NodeFault(
             message.src, f"sent a {message.type!r:.40} message ({error}); expected Query or Store"
@@ -87,7 +87,7 @@ class FakeReplica:
         request = request_in(message)
         entry = self.entries.get(request.key, EMPTY)
         body: dict[str, object] = {"type": f"{message.type}_ok"}
-        if isinstance(request, Query):
+        if isinstance(request, QueryRequest):
             body |= entry._asdict()
         elif request.timestamp > entry.timestamp:
             self.entries[request.key] = Entry(request.timestamp, request.value)

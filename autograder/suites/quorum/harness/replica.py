@@ -1,4 +1,4 @@
-"""Scripted requests to the student's replica, which let it earn points without a clerk."""
+"""A handle that sends scripted requests to the student's replica, which lets it earn points alone."""
 
 from __future__ import annotations
 

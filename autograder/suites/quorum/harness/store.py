@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Collection, Coroutine, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import partial
 from random import Random
 from typing import Any, NamedTuple
@@ -15,9 +15,10 @@ from autograder.checkers import KeyValue
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.quorum import requirements as req
-from autograder.suites.quorum.checks import QUORUMS, TIMESTAMPS, WRITE_BACK, Monitor
+from autograder.suites.quorum.checks.monitor import QUORUMS, TIMESTAMPS, WRITE_BACK, Monitor
+from autograder.suites.quorum.checks.timestamps import check_timestamps
 from autograder.suites.quorum.explanations import explained, find_cause
-from autograder.suites.quorum.harness.fakes import EMPTY, Entry, FakeReplica, Timestamp
+from autograder.suites.quorum.harness.fakes import EMPTY, Entry, FakeReplica
 from autograder.suites.support.operations.pending import PendingOperation, overdue
 from autograder.testkit import (
     Cluster,
@@ -30,7 +31,6 @@ from autograder.testkit import (
     Violation,
     assert_linearizable,
     rules,
-    within,
 )
 from labs.node import CallTimeout, RPCError
 
@@ -53,7 +53,6 @@ UNUSUAL_STRINGS = (
     "🔑", "null", "k" * 1_000, "k" * 999 + "l",
 )  # fmt: skip
 LONG_VALUE = 100_000 * "v"
-_KEYS = "xy"  # of random operations
 
 
 class Sizes(NamedTuple):
@@ -325,58 +324,9 @@ class Store:
         """Do the checks of `check` that need no history. `key` limits those of the timestamps."""
         if violation := self.monitor.first_violation((QUORUMS, *later_rules)):
             raise violation
-        puts = Counter(tuple(op.args) for op in self.cluster.history if op.name == "put")
-        for each in (
-            dict.fromkeys(op.args[0] for op in self.cluster.history) if key is None else [key]
-        ):
-            self._check_timestamps(each, puts)
-
-    def _check_timestamps(self, key: str, puts: Counter[tuple[str, ...]]) -> None:
-        values: dict[Timestamp, str] = {}
-        timestamps: dict[str, list[Timestamp]] = {}
-        seeds = self._seeded.get(key, ())
-        for entry in self.monitor.entries(key):
-            timestamp, value = entry
-            if (other := values.setdefault(timestamp, value)) != value:
-                raise self._violation(
-                    req.UNIQUE_TIMESTAMP,
-                    f"{short(other)} and {short(value)} were both sent for key {short(key)} with "
-                    f"timestamp {short(timestamp)}; expected a different timestamp for each put",
-                    key,
-                    Entry(timestamp, other),
-                    entry,
-                )
-            used = timestamps.setdefault(value, [])
-            used.append(timestamp)
-            seeded = sum(seed.value == value for seed in seeds)
-            if len(used) > max(puts[key, value] + seeded, 1):
-                raise self._violation(
-                    req.ONE_TIMESTAMP,
-                    f"{short(value)} was sent for key {short(key)} with timestamps "
-                    f"{' and '.join(map(short, sorted(used)))}; expected one timestamp for each "
-                    "put, which its retries and write-backs keep",
-                    key,
-                    *(Entry(each, value) for each in used),
-                )
-
-    def _violation(
-        self, broken: Requirement, sentence: str, key: str, *entries: Entry
-    ) -> Violation:
-        """Blame the get that invented one of these entries, or else the sender of the last one."""
-        puts = [(key, entry.value) for entry in entries]
-        evidence = [op for op in self.cluster.history if tuple(op.args) in puts]
-        at_fault, moment = "", None
-        for entry in entries:
-            sender, sent = self.monitor.origin(key, entry)
-            if sender and entry not in self._seeded.get(key, ()):
-                sentence += f"\n{entry} was first sent during {sender}."
-                at_fault, moment = sender.session.id, sent
-                if sender.value is None:
-                    broken = req.ORIGINAL_ENTRY
-                    break
-        return broken.broken(
-            sentence, evidence, at_fault=at_fault, files=["quorum/clerk.py"], moment=moment
-        )
+        history = self.cluster.history
+        for each in dict.fromkeys(op.args[0] for op in history) if key is None else [key]:
+            check_timestamps(history, self.monitor, each, self._seeded.get(each, ()))
 
 
 async def start_clerks(
@@ -397,44 +347,3 @@ async def start(cluster: Cluster, size: Sizes = THREE, clerks: int = 1) -> Store
     cluster.trace.diagnoses.append(partial(find_cause, cluster, store.ids))
     await store.add_clerks(clerks)
     return store
-
-
-async def random_operations(cluster: Cluster, clerk: Clerk, times: int) -> None:
-    """Run gets and puts of random keys. The puts of the last key have only two different values."""
-    random = cluster.random
-    plan = [(random.choice(_KEYS), random.random() < 0.4) for _ in range(times)]
-    for number in cluster.rounds(times):
-        key, is_put = plan[number]
-        value = "ab"[number % 2] if key == _KEYS[-1] else f"{clerk.id}.{number}"
-        await (clerk.put(key, value) if is_put else clerk.get(key))
-
-
-async def run_during(
-    store: Store, faults: Coroutine[Any, Any, None], seconds: float, times: int
-) -> None:
-    """Run random operations on every clerk while the coroutine `faults` runs, and check the history.
-
-    The faults end after `seconds` at the latest, so that no operation can time out by bad luck.
-    """
-    cluster = store.cluster
-    for clerk in store.clerks:
-        clerk.timeout = seconds + RECOVERY_LIMIT * (len(store.clerks) + 1)
-    work = asyncio.gather(*(random_operations(cluster, clerk, times) for clerk in store.clerks))
-    nemesis = asyncio.create_task(faults)
-    await asyncio.wait([work], timeout=seconds)
-    nemesis.cancel()
-    await asyncio.wait([nemesis])
-    if not nemesis.cancelled():
-        nemesis.result()
-    cluster.network.heal()
-    await cluster.restart(*(replica for replica in store.replicas if not replica.running))
-    with req.RESENDS.checking():
-        await within(times * store.clerks[0].timeout, work, "all operations return")
-    await check_final_values(store)
-
-
-async def check_final_values(store: Store) -> None:
-    """Get the keys of `random_operations`, and check the whole history."""
-    for key in _KEYS:
-        await store.clerks[0].get(key)
-    store.check(WRITE_BACK, TIMESTAMPS)

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
-from autograder.suites.quorum.checks import TIMESTAMPS, WRITE_BACK
+from autograder.suites.quorum.checks.monitor import TIMESTAMPS, WRITE_BACK
 from autograder.suites.quorum.harness.store import RECOVERY_LIMIT, Clerk, Store, start
 from autograder.testkit import Cluster, Message, no_faults, rules, scenario
 

@@ -14,6 +14,7 @@ from autograder.suites.support.own_layers.repeats import uses_own_layers
 from autograder.testkit import Cluster
 
 CLERK = "replicated/clerk.py:Clerk"
+FIRST_LIMIT = 15.0  # seconds for an operation before any fault
 _OWN_RAFT = {"$class": "raft/raft.py:Raft"}
 
 

@@ -17,7 +17,7 @@ SERVER = "replicated/server.py:KVServer"
 class ManualGroup:
     """Servers whose terms and indexes the caller chooses by hand, as the book's examples do.
 
-    The suite uses `scripted.ScriptedGroup`, which keeps track of both.
+    The suite uses `ScriptedGroup` of `support`, which keeps track of both.
     """
 
     def __init__(self, cluster: Cluster, servers: list[Server]) -> None:

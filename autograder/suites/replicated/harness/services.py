@@ -157,7 +157,7 @@ class KVGroup(ServiceGroup):
         self._paddings += 1
 
 
-class Operation(NamedTuple):
+class OnceOperation(NamedTuple):
     """A request of the exactly-once store. Sending it again makes a duplicate."""
 
     client: str
@@ -168,13 +168,13 @@ class Operation(NamedTuple):
 
 
 class OnceGroup(ServiceGroup):
-    """A scripted group of exactly-once servers, whose requests are given as an `Operation`'s fields."""
+    """A scripted group of exactly-once servers, whose requests are given as a `OnceOperation`'s fields."""
 
     def __init__(self, cluster: Cluster, max_log: int = 0) -> None:
         super().__init__(cluster, ONCE_SERVER, max_log)
         self._clients: dict[str, Client] = {}
         self._numbers: dict[str, int] = {}
-        self._sent: dict[Operation, Request] = {}  # the last attempt at each
+        self._sent: dict[OnceOperation, Request] = {}  # the last attempt at each
         verify_at_end(cluster, self._verify)
 
     async def _verify(self) -> None:
@@ -189,11 +189,13 @@ class OnceGroup(ServiceGroup):
                     await self.expect(write, reply, because="that was the reply to the original")
                     await self.expect_value(write.key, "last", "a duplicate must change nothing")
 
-    def operation(self, client: str, type: str, key: str, value: str | None = None) -> Operation:
+    def operation(
+        self, client: str, type: str, key: str, value: str | None = None
+    ) -> OnceOperation:
         """Return a client's next operation. Its sequence numbers have gaps: 1, 2, 3, 5, 7, 10, 14..."""
         last = self._numbers.get(client, 0)
         self._numbers[client] = last + 1 + min(last // 3, 5)
-        return Operation(client, self._numbers[client], type, key, value)
+        return OnceOperation(client, self._numbers[client], type, key, value)
 
     def describe(self, args: tuple[Any, ...]) -> str:
         """Format an operation that is about to be sent, with its client and its number."""
@@ -202,7 +204,7 @@ class OnceGroup(ServiceGroup):
 
     def request(self, server: Server, *args: Any) -> Request:
         """Send an operation from its client."""
-        operation = Operation(*args)
+        operation = OnceOperation(*args)
         id = operation.client
         if id not in self._clients:
             self._clients[id] = attach_client(self.cluster, id, "client")

@@ -1,4 +1,4 @@
-"""The shared contracts of a clerk and a server, as far as this lab's handout states them."""
+"""Walks that hold a clerk and a server to the shared contracts, as far as this handout states them."""
 
 from __future__ import annotations
 

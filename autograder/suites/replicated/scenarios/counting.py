@@ -1,4 +1,4 @@
-"""A check that no command is lost or repeated around a snapshot, with the counter in `apps/`."""
+"""Scenarios in which a snapshot could lose or repeat a command, with the counter in `apps/`."""
 
 from __future__ import annotations
 

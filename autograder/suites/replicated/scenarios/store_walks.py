@@ -7,7 +7,7 @@ from random import Random
 from autograder.suites.replicated.harness.services import (
     PADDING,
     OnceGroup,
-    Operation,
+    OnceOperation,
     ServiceGroup,
 )
 from autograder.suites.replicated.scenarios.log_walk import Args, Effect, Executed, LogWalk
@@ -84,11 +84,11 @@ class _OnceWalk(_StoreWalk):
 
     def __init__(self, group: ServiceGroup, number: int, **checks: bool) -> None:
         super().__init__(group, number, **checks)
-        self._created: list[Operation] = []
+        self._created: list[OnceOperation] = []
 
-    def _create(self, client: str, gap: int, type: str, key: str, value: str = "") -> Operation:
+    def _create(self, client: str, gap: int, type: str, key: str, value: str = "") -> OnceOperation:
         last = max((each.number for each in self._created if each.client == client), default=0)
-        operation = Operation(client, last + gap, type, key, None if type == "get" else value)
+        operation = OnceOperation(client, last + gap, type, key, None if type == "get" else value)
         self._created.append(operation)
         return operation
 
@@ -125,7 +125,7 @@ class _OnceWalk(_StoreWalk):
         return _is_old(args, self.sent) or any(other[0] == args[0] for other in others)
 
     def effects(self, executed: Executed, args: Args) -> list[Effect]:
-        operation, values = Operation(*args), [""]  # the key's value after each request
+        operation, values = OnceOperation(*args), [""]  # the key's value after each request
         for _, _, type, key, value in executed:
             is_write = key == operation.key and type != "get"
             values.append(values[-1] * (type == "append") + value if is_write else values[-1])

@@ -38,18 +38,18 @@ class MoveCheckingGroups(FakeGroupsBase):
     """
 
     def __init__(
-        self, cluster: Cluster, board: ConfigStore, names: Collection[str] = "ABCD"
+        self, cluster: Cluster, config_store: ConfigStore, names: Collection[str] = "ABCD"
     ) -> None:
         super().__init__(cluster, names)
-        self._config_store = board
+        self._config_store = config_store
         self._owners = [""] * SHARDS  # the group that serves each shard
         self._steps: set[tuple[str, str, Move]] = set()  # the type, group and move of each step
         self._states: dict[Move, str] = {}  # the state that each freeze returned
         self._frozen: dict[Move, str] = {}  # the group that has yet to delete the shard
         self._sender = "the test"  # of the request that is being handled
         self.deviations = Deviations()
-        self.policy = board.store.policy
-        board.store.policy = self._check_write
+        self.policy = config_store.store.policy
+        config_store.store.policy = self._check_write
 
     def owners(self) -> tuple[str, ...]:
         """Return the group that serves each shard, or "" if none does."""

@@ -13,6 +13,7 @@ from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.explanations.config_history import name_with_config
 from autograder.suites.shards.harness.configs import shard_of
+from autograder.suites.shards.harness.groups import BYSTANDER
 from autograder.suites.support.explanations.attempts import describe_attempts
 from autograder.suites.support.explanations.exchanges import Exchange, find_exchange, read_exchanges
 from autograder.suites.support.explanations.raft_calls import describe_restore, excerpt
@@ -29,7 +30,6 @@ from autograder.suites.support.operations.requests import (
 from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testkit import Cluster, Requirement, Violation
 
-BYSTANDER = "bystander"  # the client of the gets whose results no test checks
 _STEPS = "freeze", "install", "delete"
 _MAX_CHANGES = 4  # that a failure lists
 

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
-from contextlib import suppress
 from itertools import pairwise
 from typing import Any
 
@@ -13,10 +11,11 @@ import msgspec
 from autograder.cluster.runner.ending import failure_message
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.harness.configs import KEY, SHARDS, Config
+from autograder.suites.shards.checks.assignments import stored_configs
+from autograder.suites.shards.harness.configs import SHARDS, Config
 from autograder.suites.support.explanations.attempts import message_name
 from autograder.suites.support.operations.requests import RequestFailed
-from autograder.suites.support.stores.fake_store import FakeStore, HandledRequest, Put
+from autograder.suites.support.stores.fake_store import FakeStore, HandledRequest
 from autograder.testkit import Cluster, Kind, NodeFault, Requirement, Violation
 
 _Step = tuple[str, int, int]  # a request's type, shard and configuration number
@@ -87,14 +86,6 @@ def name_with_config(body: dict[str, Any]) -> str:
         return message_name(body)
     text = f"config {config.number}{' with `before`' * bool(config.before)}, version {body.get('version')}"
     return f"put({text})" if body["type"] == "put" else text
-
-
-def stored_configs(store: FakeStore) -> Iterator[tuple[HandledRequest, Config]]:
-    """Yield each applied put of a configuration, with that configuration."""
-    for each in store.requests:
-        if each.applied and isinstance(each.request, Put) and each.request.key == KEY:
-            with suppress(msgspec.DecodeError):
-                yield each, msgspec.json.decode(each.request.value, type=Config)
 
 
 def _acknowledged_steps(cluster: Cluster) -> dict[_Step, float]:

@@ -9,7 +9,7 @@ import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from autograder.suites.shards.harness.scripted import Get, Operation, Put, Step
+from autograder.suites.shards.harness.scripted import Get, Put, ShardOperation, Step
 from autograder.suites.support.operations.requests import OK, Outcome
 
 OVERLAPS = ", and is committed with the next request"
@@ -23,7 +23,7 @@ class Logged(NamedTuple):
     """A request at a position in the script, and whether its group had the shard."""
 
     position: int
-    operation: Operation
+    operation: ShardOperation
     shard: int
     group: str
     is_owner: bool

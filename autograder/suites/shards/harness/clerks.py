@@ -34,7 +34,7 @@ _CLERKS = 24  # in one process; enough for a new one in each case of a test
 _ACTIVE_CLERKS = 5  # that walks leave behind; each may poll in the background
 
 
-class Kind(NamedTuple):
+class OperationKind(NamedTuple):
     """A clerk operation to test: if its key exists, its method, arguments after the key, and outcome."""
 
     exists: bool
@@ -46,8 +46,8 @@ class Kind(NamedTuple):
 class ClerkHarness:
     """Three fake groups, the configuration store and the student's clerks."""
 
-    def __init__(self, cluster: Cluster, board: ConfigStore, clerks: list[Session]) -> None:
-        self.cluster, self.config_store, self.groups = cluster, board, FakeGroups(cluster)
+    def __init__(self, cluster: Cluster, config_store: ConfigStore, clerks: list[Session]) -> None:
+        self.cluster, self.config_store, self.groups = cluster, config_store, FakeGroups(cluster)
         self._sessions, self.clerks = clerks, iter(clerks)
         self.clerk = next(self.clerks)
         self.key = ""  # the key of the last operation
@@ -79,7 +79,7 @@ class ClerkHarness:
             self.clerks = iter(self._sessions)
         self.clerk = next(self.clerks)
 
-    def begin(self, kind: Kind, shard: int, key: str | None = None) -> Request:
+    def begin(self, kind: OperationKind, shard: int, key: str | None = None) -> Request:
         """Start an operation, by default on a new key of a shard."""
         self.key = key_in(shard, f"k{next(self._keys)}-") if key is None else key
         self._used.add(self.key)
@@ -87,11 +87,13 @@ class ClerkHarness:
             self.groups.create(self.key, "a")
         return invoke(self.clerk, kind.name, self.key, *kind.args)
 
-    async def run(self, kind: Kind, shard: int, seconds: float = FIND_LIMIT) -> None:
+    async def run(self, kind: OperationKind, shard: int, seconds: float = FIND_LIMIT) -> None:
         """Run an operation, which must end with the reply of the group that has the shard."""
         await self.end(self.begin(kind, shard), kind, seconds)
 
-    async def end(self, operation: Request, kind: Kind, seconds: float = FIND_LIMIT) -> None:
+    async def end(
+        self, operation: Request, kind: OperationKind, seconds: float = FIND_LIMIT
+    ) -> None:
         """Wait up to `seconds` for an operation, which must end with `kind.outcome`."""
         owner = self.groups.owners[shard_of(self.key)]
         because = owner and f"group {owner} has the shard"
@@ -111,7 +113,7 @@ class ClerkHarness:
             self.cluster.injected(f"the reply to {operation.name} is lost")
             await asyncio.sleep(seconds)
 
-    async def run_directly(self, kind: Kind, shard: int) -> None:
+    async def run_directly(self, kind: OperationKind, shard: int) -> None:
         """Run an operation on a shard that the clerk has found, which must take one request."""
         await asyncio.sleep(IN_FLIGHT)
         with self.one_request(operation := self.begin(kind, shard)):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager
+from functools import partial
 from random import Random
 from string import digits
 from typing import Any
@@ -13,27 +14,20 @@ from msgspec.structs import replace
 
 from autograder.base.catalog import SUITES
 from autograder.checkers import Operation
-from autograder.cluster.runner.ending import failure_message
-from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.checks.assignments import Change, random_changes
+from autograder.suites.shards.checks.assignments import Change, stored_configs
 from autograder.suites.shards.checks.move_checking_groups import MoveCheckingGroups
-from autograder.suites.shards.explanations.config_history import name_with_config, stored_configs
+from autograder.suites.shards.explanations.controller_calls import add_requests, diagnose_call
 from autograder.suites.shards.harness.configs import SHARDS, Config
 from autograder.suites.shards.harness.fakes import ConfigStore
-from autograder.suites.support.explanations.attempts import describe_attempts
-from autograder.suites.support.operations.requests import OK, Request, RequestFailed
+from autograder.suites.shards.harness.spreader import random_changes
+from autograder.suites.support.operations.requests import OK, Request
 from autograder.suites.support.scenarios.pauses import PausePoint
 from autograder.suites.support.scenarios.scripts import log_step
-from autograder.testkit import Cluster, Event, Member, Message, Violation, verify_at_end
+from autograder.testkit import Cluster, Event, Member, Message, verify_at_end
 
 _ADMINISTRATOR = f"{SUITES}/shards/apps/users.py:Administrator"
 CHANGE_LIMIT = 5.0  # seconds for a reconfiguration if all groups reply
-_FIRST_CHANGES = (
-    *(("join", groups[-1], groups) for groups in ("A", "AB", "ABC", "ABCD")),
-    ("leave", "C", "ABD"),
-    ("leave", "D", "AB"),
-)
 STEPS = "freeze", "install", "delete"
 _IN_FLIGHT = 0.002  # seconds after which all messages of a paused controller have arrived
 
@@ -46,7 +40,10 @@ class ControllerHarness:
         self.config_store = ConfigStore(cluster)
         self.groups = MoveCheckingGroups(cluster, self.config_store, names)
         self._calls: dict[Request, Operation] = {}
-        cluster.trace.diagnoses += [self._diagnose, self._add_requests]
+        cluster.trace.diagnoses += [
+            partial(diagnose_call, cluster, self._calls, self.groups, self.config_store),
+            partial(add_requests, cluster, self._calls),
+        ]
         self.deviations = self.groups.deviations
         self._balanced = 0  # the number of the last configuration whose balance was checked
         self._is_spread_wrong = False
@@ -62,34 +59,6 @@ class ControllerHarness:
         groups = self.config.groups
         await asyncio.sleep(CHANGE_LIMIT)
         self.check(groups)
-
-    def _diagnose(self, error: Exception) -> Violation | None:
-        if not isinstance(error, RequestFailed):
-            return None
-        call = self._calls[error.request]
-        is_blocked = self.groups.silent or self.cluster.now - self.groups.last_ignored < 2
-        if error.outcome is None and self.config_store.is_contended and is_blocked:
-            requirement = req.LATE_RETURNS
-        elif call.name == "finish":
-            requirement = req.FINISHES
-        else:
-            requirement = req.AWAITS_SHARDS if error.outcome == OK else req.RETURNS
-        return requirement.broken(str(error), at_fault=call.node, files=req.CONTROLLER_FILES)
-
-    def _add_requests(self, error: Exception) -> Violation | None:
-        """List the requests of the controller at fault, or else of the one that was active last."""
-        record = record_of(error)
-        if record is None or record.rule == req.BALANCE or record.moment is not None:
-            return None
-        calls = {call.node: call for call in self._calls.values()}
-        active = (
-            event.node for event in reversed(self.cluster.trace.events) if event.node in calls
-        )
-        if (call := calls.get(record.at_fault or next(active, ""))) is None:
-            return None
-        requests = describe_attempts(self.cluster, call, name_with_config)
-        record = replace(record, files=record.files or req.CONTROLLER_FILES)
-        return Violation(f"{failure_message(error)}\n{requests}").with_record(record)
 
     async def start_controller(self, joined: str = "") -> Member:
         """Start a controller on a new node, and have it add the groups in `joined`."""
@@ -251,29 +220,6 @@ class ControllerHarness:
             await asyncio.sleep(_IN_FLIGHT)
             yield
             self.config_store.is_contended = True
-
-    # ---- scenarios that later tests repeat; see `Deviations` -------------------------------------
-
-    async def change_without_faults(self, controller: Member) -> None:
-        """Add the groups A to D, and remove two of them. A and B remain."""
-        for name, group, groups in _FIRST_CHANGES:
-            await self.change(controller, name, group)
-            self.check(groups)
-            await self.check_balance()
-
-    async def change_with_outages(self, controller: Member, step: str, seconds: float) -> None:
-        """Add group C to A and B, and remove it. Each time, a group goes down at `step`."""
-        for name, groups in (("join", "ABC"), ("leave", "AB")):
-            before = self.config
-            with self.down_at(step, seconds):
-                await self.begin(controller, name, "C").expect(OK, within=seconds + CHANGE_LIMIT)
-            self.check(groups, before)
-
-    async def recover(self, controller: Member) -> None:
-        """Have a controller complete a crashed one's reconfiguration, which has shards at every step."""
-        await self.begin_and_crash("ABD", lambda shard: shard % 4, Random(0))
-        await self.change(controller, "finish")
-        self.check("ABD")
 
 
 def _assign(before: Config, groups: Sequence[str], random: Random | None) -> tuple[str, ...]:

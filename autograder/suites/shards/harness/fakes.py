@@ -17,10 +17,8 @@ from autograder.base.wording import join_names
 from autograder.checkers import MAYBE
 from autograder.checkers.history import format_call, short
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.explanations.config_history import (
-    diagnose_controllers,
-    stored_configs,
-)
+from autograder.suites.shards.checks.assignments import stored_configs
+from autograder.suites.shards.explanations.config_history import diagnose_controllers
 from autograder.suites.shards.harness.configs import KEY, SHARDS, Config, shard_of
 from autograder.suites.support.operations.endpoints import error_body, send_reply
 from autograder.suites.support.operations.requests import WRONG_GROUP
@@ -35,7 +33,7 @@ from autograder.suites.support.stores.fake_store import (
 from autograder.testkit import Cluster, Message, Violation
 from labs.node.messages import decode_envelope
 
-decode = msgspec.json.Decoder(dict[str, Any]).decode
+_decode = msgspec.json.Decoder(dict[str, Any]).decode
 _FAST_REQUESTS = 300  # that the configuration store answers at once, per process and second
 _SLOW_REPLY = 50_000  # microseconds
 
@@ -222,7 +220,7 @@ class FakeGroups(FakeGroupsBase):
         if self.owners[shard_of(request.key)] != group:
             reply = error_body(WRONG_GROUP, "this group does not have the shard")
         elif isinstance(request, Put):
-            fields = decode(body)
+            fields = _decode(body)
             reply = self._put(request, fields["client"], fields["number"])
         else:
             reply = self._data.execute(request)

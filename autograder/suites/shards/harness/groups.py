@@ -17,6 +17,7 @@ from autograder.testkit import Cluster
 from labs.node import CallTimeout, RPCError
 
 SERVER = "shards/server.py:ShardServer"
+BYSTANDER = "bystander"  # the client of the gets whose results no test checks
 REPLY_TIMEOUT = 5.0  # seconds within which a server must reply to the test
 
 

@@ -71,7 +71,7 @@ class Step:
     state: str | None = field(default=None, compare=False)  # a duplicate may have another one
 
 
-Operation = Get | Put | Step
+ShardOperation = Get | Put | Step
 
 
 class Clients:
@@ -82,7 +82,7 @@ class Clients:
         self._cluster = cluster
         self._clients: dict[str, Client] = {}
         self._numbers: dict[str, int] = {}
-        self._sent: set[Operation] = set()
+        self._sent: set[ShardOperation] = set()
         self._changes: list[tuple[str, Put | Step, Request]] = []  # with the names of their groups
         self._scripted: set[Put] = set()  # a walk makes its own puts, and verifies them itself
 
@@ -93,11 +93,11 @@ class Clients:
         self._scripted.add(put := Put(key, value, version, client, self._numbers[client]))
         return put
 
-    def is_new_change(self, operation: Operation) -> bool:
+    def is_new_change(self, operation: ShardOperation) -> bool:
         """Return whether an operation is a write (a `Put` or a `Step`) that has not been sent before."""
         return not isinstance(operation, Get) and operation not in self._sent
 
-    def send(self, server: Server, operation: Operation) -> Request:
+    def send(self, server: Server, operation: ShardOperation) -> Request:
         """Send an operation to a server."""
         body = {name: value for name, value in asdict(operation).items() if value is not None}
         match operation:
@@ -146,7 +146,7 @@ class Clients:
 
 
 class ShardGroup(ScriptedGroup):
-    """A group of `ShardServer`s named `A1`, `A2` and so on. A request is one `Operation`.
+    """A group of `ShardServer`s named `A1`, `A2` and so on. A request is one `ShardOperation`.
 
     Attributes:
         condition: The way `do` delivers each request, and the transition after each change.
@@ -175,7 +175,7 @@ class ShardGroup(ScriptedGroup):
             await self.condition.after_change(self)
         return request
 
-    async def check(self, operation: Operation, *allowed: Outcome, because: str = "") -> None:
+    async def check(self, operation: ShardOperation, *allowed: Outcome, because: str = "") -> None:
         """Execute an operation, which must end with one of the allowed outcomes."""
         await self.expect((operation,), *allowed, because=because)
 
@@ -227,7 +227,7 @@ async def state_of(freeze: Request) -> str:
 
 
 async def commit_together(
-    group: ShardGroup, *plan: tuple[Operation, *tuple[Outcome, ...]]
+    group: ShardGroup, *plan: tuple[ShardOperation, *tuple[Outcome, ...]]
 ) -> list[str]:
     """Commit operations in one step and check their outcomes; return the states of the freezes."""
     requests = [await group.send(operation) for operation, *_ in plan]
@@ -255,7 +255,7 @@ async def start_groups(cluster: Cluster, *names: str) -> list[ShardGroup]:
 # ---- conditions: none of them may change the outcome of any operation ----------------------------
 
 
-async def _once(group: ShardGroup, operation: Operation) -> Request:
+async def _once(group: ShardGroup, operation: ShardOperation) -> Request:
     is_behind = bool(group.leader.catch_up_orders(group.log))
     request = await group.send(operation)
     await group.finish(request)
@@ -273,7 +273,7 @@ async def _is_retried(request: Request) -> bool:
     return await request.outcome() in (*RETRYABLE, WRONG_GROUP)  # see `test_only_the_log_knows`
 
 
-async def _twice(group: ShardGroup, operation: Operation) -> Request:
+async def _twice(group: ShardGroup, operation: ShardOperation) -> Request:
     """Send an operation twice before either attempt commits, and return the second attempt."""
     group.cluster.injected("each request arrives twice")
     first, second = await group.send(operation), await group.send(operation)
@@ -281,7 +281,7 @@ async def _twice(group: ShardGroup, operation: Operation) -> Request:
     return await _once(group, operation) if await _is_early_refusal(second) else second
 
 
-async def _after_failed_attempts(group: ShardGroup, operation: Operation) -> Request:
+async def _after_failed_attempts(group: ShardGroup, operation: ShardOperation) -> Request:
     """Try an operation at a lagging follower, a leader that loses the entry, and the next leader.
 
     Return the first attempt that a client would not retry, or else the last one.
@@ -305,7 +305,7 @@ class Condition(NamedTuple):
         after_change: The event, such as a failover, that follows each new `Put` or `Step`.
     """
 
-    deliver: Callable[[ShardGroup, Operation], Awaitable[Request]]
+    deliver: Callable[[ShardGroup, ShardOperation], Awaitable[Request]]
     after_change: Transition
 
 

@@ -14,7 +14,7 @@ from autograder.suites.shards.harness.clerks import (
     FIND_LIMIT,
     IN_FLIGHT,
     ClerkHarness,
-    Kind,
+    OperationKind,
 )
 from autograder.suites.shards.harness.configs import SHARDS, Config, key_in, shard_of
 from autograder.suites.support.clerks.contract import Breach, ClerkContract
@@ -66,7 +66,7 @@ class RoutingWalk(Walk):
         super().__init__(harness.cluster)
         self._harness, self._groups, self._number = harness, harness.groups, number
         self._entries: dict[str, tuple[str, int]] = {}
-        self._pending: tuple[Request, Kind] | None = None
+        self._pending: tuple[Request, OperationKind] | None = None
         self._found: set[int] = set()  # the shards that have not moved since an operation began
         # A clerk that has seen a shard leave a group may try that group second if the shard returns.
         self._seen_leaving: set[tuple[int, str]] = set()
@@ -178,22 +178,22 @@ class RoutingWalk(Walk):
         assert config is not None
         return config
 
-    def _get(self, key: str) -> Kind:
-        return Kind(False, "get", (), self._entries.get(key, MISSING))
+    def _get(self, key: str) -> OperationKind:
+        return OperationKind(False, "get", (), self._entries.get(key, MISSING))
 
-    def _choose(self, random: Random) -> tuple[str, Kind]:
+    def _choose(self, random: Random) -> tuple[str, OperationKind]:
         key = random.choice(self._keys)
         if random.random() < 0.35:
             return key, self._get(key)
         _, current = self._entries.get(key, ("", 0))
         version = random.choice((current, current, current + 1, max(current - 1, 0)))
         outcome = OK if version == current else MISMATCH if current else MISSING
-        return key, Kind(False, "put", (random.choice(("a", "")), version), outcome)
+        return key, OperationKind(False, "put", (random.choice(("a", "")), version), outcome)
 
     def _is_served(self, key: str) -> bool:
         return self._groups.owners[shard_of(key)] not in {"", *self._groups.silent}
 
-    def _begin(self, key: str, kind: Kind) -> Request:
+    def _begin(self, key: str, kind: OperationKind) -> Request:
         harness = self._harness
         call = format_call(kind.name, key, *kind.args)
         self.log(f"{harness.clerk.id} calls {call}, in shard {shard_of(key)}")
@@ -206,7 +206,7 @@ class RoutingWalk(Walk):
         self._note_moves()
         return self._pending[0]
 
-    async def _operate(self, key: str, kind: Kind) -> None:
+    async def _operate(self, key: str, kind: OperationKind) -> None:
         if self._pending:
             await self._continue()
             return

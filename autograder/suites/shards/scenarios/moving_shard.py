@@ -1,4 +1,4 @@
-"""Checks of late steps and late duplicates for a shard that has moved."""
+"""Scenarios with late steps and late duplicates for a shard that has moved."""
 
 from __future__ import annotations
 

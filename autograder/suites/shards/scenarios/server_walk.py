@@ -8,15 +8,15 @@ from itertools import count, islice
 from random import Random
 
 from autograder.checkers.history import format_call
-from autograder.suites.shards.explanations.causes import BYSTANDER
 from autograder.suites.shards.explanations.walk_script import OVERLAPS, Logged, shorten
 from autograder.suites.shards.harness.configs import SHARDS, key_in, shard_of
+from autograder.suites.shards.harness.groups import BYSTANDER
 from autograder.suites.shards.harness.scripted import (
     DELIVERIES,
     Get,
-    Operation,
     Put,
     ShardGroup,
+    ShardOperation,
     Step,
     state_of,
 )
@@ -91,7 +91,7 @@ class StoreWalk(ServerWalk):
         await scripted_group.skip_time(self.cluster, seconds, self._group.leader.member)
 
 
-def _operation(sent: Sent) -> Operation:
+def _operation(sent: Sent) -> ShardOperation:
     _, key, *args = sent.command
     return Put(key, args[0], args[1], sent.client, sent.number) if args else Get(key, sent.client)
 
@@ -368,7 +368,7 @@ class MovingShardsWalk(Walk):
                     if other.key == put.key and self._matches(other):
                         await self._put(group, other, random)
 
-    async def _send(self, group: ShardGroup, operation: Operation, random: Random) -> Request:
+    async def _send(self, group: ShardGroup, operation: ShardOperation, random: Random) -> Request:
         """Execute a request, sometimes with a fault or while an earlier one's duplicate is pending."""
         [label] = random.choices([*DELIVERIES], (12, 1, bool(self._faults)))
         overlapping = []
@@ -381,7 +381,7 @@ class MovingShardsWalk(Walk):
         await group.finish(*overlapping)
         return request
 
-    def _similar(self, group: ShardGroup, operation: Operation) -> Sequence[Operation]:
+    def _similar(self, group: ShardGroup, operation: ShardOperation) -> Sequence[ShardOperation]:
         """Return requests of the same type that must have no effect."""
         shards = self._shards.values()
         if isinstance(operation, Get):
@@ -391,7 +391,7 @@ class MovingShardsWalk(Walk):
         steps = (step for shard in shards for to, step in shard.done if to is group)
         return [step for step in steps if step.type == operation.type][-3:]
 
-    def _log_request(self, group: ShardGroup, operation: Operation, suffix: str) -> None:
+    def _log_request(self, group: ShardGroup, operation: ShardOperation, suffix: str) -> None:
         match operation:
             case Get(key):
                 name = format_call("get", key)

@@ -1,0 +1,54 @@
+"""The requirement and the evidence for a shard controller's failed call."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from msgspec.structs import replace
+
+from autograder.checkers import Operation
+from autograder.cluster.runner.ending import failure_message
+from autograder.cluster.runner.violation import record_of
+from autograder.suites.shards import requirements as req
+from autograder.suites.shards.explanations.config_history import name_with_config
+from autograder.suites.shards.harness.fakes import ConfigStore, FakeGroupsBase
+from autograder.suites.support.explanations.attempts import describe_attempts
+from autograder.suites.support.operations.requests import OK, Request, RequestFailed
+from autograder.testkit import Cluster, Violation
+
+
+def diagnose_call(
+    cluster: Cluster,
+    calls: Mapping[Request, Operation],
+    groups: FakeGroupsBase,
+    config_store: ConfigStore,
+    error: Exception,
+) -> Violation | None:
+    """Cite a requirement for a `join`, `leave` or `finish` that has not ended as expected."""
+    if not isinstance(error, RequestFailed):
+        return None
+    call = calls[error.request]
+    is_blocked = groups.silent or cluster.now - groups.last_ignored < 2
+    if error.outcome is None and config_store.is_contended and is_blocked:
+        requirement = req.LATE_RETURNS
+    elif call.name == "finish":
+        requirement = req.FINISHES
+    else:
+        requirement = req.AWAITS_SHARDS if error.outcome == OK else req.RETURNS
+    return requirement.broken(str(error), at_fault=call.node, files=req.CONTROLLER_FILES)
+
+
+def add_requests(
+    cluster: Cluster, calls: Mapping[Request, Operation], error: Exception
+) -> Violation | None:
+    """List the requests of the controller at fault, or else of the one that was active last."""
+    record = record_of(error)
+    if record is None or record.rule == req.BALANCE or record.moment is not None:
+        return None
+    latest = {call.node: call for call in calls.values()}
+    active = (event.node for event in reversed(cluster.trace.events) if event.node in latest)
+    if (call := latest.get(record.at_fault or next(active, ""))) is None:
+        return None
+    requests = describe_attempts(cluster, call, name_with_config)
+    record = replace(record, files=record.files or req.CONTROLLER_FILES)
+    return Violation(f"{failure_message(error)}\n{requests}").with_record(record)
