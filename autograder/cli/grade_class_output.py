@@ -20,15 +20,13 @@ from rich.progress import (
 from rich.progress import Progress as Bars
 from rich.text import Text
 
-from autograder.base.project import install_command
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.base.wording import counted
 from autograder.course.grades.ledger import Ledger
-from autograder.course.grades.tables import CSV_FILE, WORKBOOK, ClassSummary
+from autograder.course.grades.tables import CSV_FILE, ClassSummary
 from autograder.course.runner.batch import Progress
 from autograder.course.runner.result_store import ResultStore
 from autograder.course.settings.grading_config import UNCONFINED, GradingConfig
-from autograder.course.spreadsheets.xlsx_writer import can_write
 from autograder.course.submissions.students import Student
 from autograder.report.summary import confinement
 from autograder.report.wrapping import wrap
@@ -110,8 +108,6 @@ def print_summary(
     lines += _describe_grades(summary.ledger, config) if summary.ledger else ()
     lines += _describe_other_records(summary)
     lines.append(f"Wrote {store.folder / CSV_FILE} and the reports in {store.folder / 'students'}.")
-    if not can_write():
-        lines.append(f"To get {WORKBOOK} too, first run: `{install_command('openpyxl')}`")
     print_lines(console, lines)
     print_changes(summary, console)
 

@@ -31,7 +31,7 @@ from autograder.course.grades.policy import Policy
 from autograder.course.lms.columns import parse_number
 from autograder.course.lms.gradebook import Change, Plan, plan, save
 from autograder.course.lms.report import FILE_NAME, files_without_owner, late_students
-from autograder.course.lms.roster import people_in
+from autograder.course.lms.roster import read_people
 from autograder.course.lms.upload import write_uploads
 from autograder.course.privacy import protect_course
 from autograder.course.settings.course_toml import SettingsError
@@ -102,7 +102,7 @@ def marks_command(
         if not dry_run:
             protect_course(results, name)
         table = read_table(file)
-        people = people_in(table.rows).values()
+        people = read_people(file, table.rows).values()
         grades, origin = final_grades(lab, results, database, source, settings, people)
         warnings = check_policy(settings, lab, results, database, source)
         logs = [read_log(batch, lab) for batch in batches_of(results, name)]
@@ -152,9 +152,9 @@ def _write_changes(
         echo(*(f"  {_described(change)}" for change in changes))
     elif changes:
         values = {(change.row, planned.column.index): change.new for change in changes}
+        table = table.changed(values)
         with input_errors(writing=file):
-            backup = save(file, data := table.changed(values))
-        table = replace(table, text=data.decode(table.encoding))
+            backup = save(file, table.encode())
         echo(f"Wrote {counted(len(changes), 'grade')} to {file}, in {column}.")
         echo(f"The backup is {backup}.")
         echo(*listed("Replaced", [_described(change) for change in changes if change.replaces]))

@@ -10,6 +10,7 @@ from pathlib import Path
 from types import ModuleType
 
 from autograder.base.catalog import LABS, SUITES
+from autograder.base.text_files import NotText, declares_encoding, decode_text
 from autograder.explorer.scenario import Scenario
 from labs.node.hosts.load import compile_source
 
@@ -56,10 +57,10 @@ def file_scenarios(path: Path) -> dict[str, Scenario]:
     except OSError as error:
         raise CannotExplore(f"cannot read {path}: {error.strerror}.") from None
     try:
-        is_utf16 = source.startswith((b"\xff\xfe", b"\xfe\xff"))
-        exec(
-            compile_source(source.decode("utf-16") if is_utf16 else source, filename), vars(module)
-        )
+        text = source if declares_encoding(source) else decode_text(source)
+        exec(compile_source(text, filename), vars(module))
+    except NotText as error:
+        raise CannotExplore(f"{path}: {error}.") from None
     except (Exception, SystemExit) as error:
         frames = traceback.extract_tb(error.__traceback__)
         lines = [f":{frame.lineno}" for frame in frames if frame.filename == filename]

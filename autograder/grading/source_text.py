@@ -7,8 +7,8 @@ import functools
 import re
 
 from autograder.base.catalog import given_file
+from autograder.base.text_files import declares_encoding, decode_text, encoding_of
 
-_CODING = re.compile(rb"^[ \t\f]*#.*?coding[:=][ \t]*([-\w.]+)")
 _CLASS = re.compile(r"^class[ \t]+(\w+)", re.MULTILINE)
 _FUNCTION = re.compile(r"^def[ \t]+(\w+)", re.MULTILINE)
 
@@ -21,46 +21,24 @@ def normalize(data: bytes) -> tuple[bytes, tuple[str, ...]]:
             ends in LF. It is UTF-8 unless it declares another encoding, as Python allows.
     """
     notes = []
-    if encoding := detect_utf16(data):
-        data = data.decode(encoding, "replace").encode("utf-8", "replace")
-        notes.append("was converted from UTF-16 to UTF-8")
-    if data.startswith(codecs.BOM_UTF8):
+    if (encoding := encoding_of(data)) == "utf-8-sig":
         data = data.removeprefix(codecs.BOM_UTF8)
         notes.append("had a byte order mark, which was removed")
+    elif encoding != "utf-8":
+        data = decode_text(data, "replace", keep_newlines=True).encode()
+        notes.append(f"was converted from {encoding[:6].upper()} to UTF-8")
     if b"\r" in data:
         data = data.replace(b"\r\n", b"\n").replace(b"\r", b"\n")
         notes.append("had Windows line endings, which were converted")
-    if not _is_utf8(data) and not declares_encoding(data):
-        data = data.decode("utf-8", _CP1252_FALLBACK).encode()
+    # A student cannot save a submission again, and its other characters are in comments and strings.
+    if not declares_encoding(data) and data != (
+        utf8 := data.decode("utf-8", _CP1252_FALLBACK).encode()
+    ):
+        data = utf8
         notes.append(
             "was not UTF-8 and was read as Windows-1252, so non-ASCII characters may be wrong"
         )
     return data if data.endswith(b"\n") or not data else data + b"\n", tuple(notes)
-
-
-def detect_utf16(data: bytes) -> str | None:
-    """Return the UTF-16 codec indicated by a byte order mark or a zero in the first two bytes."""
-    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return "utf-16"
-    if 0 in data[:2]:
-        return "utf-16-le" if data[0] else "utf-16-be"
-    return None
-
-
-def _is_utf8(data: bytes) -> bool:
-    try:
-        data.decode()
-    except UnicodeDecodeError:
-        return False
-    return True
-
-
-def declares_encoding(data: bytes) -> bool:
-    """Return whether one of the first two lines declares an encoding other than UTF-8."""
-    declared = [
-        match[1].lower() for line in data.split(b"\n", 2)[:2] if (match := _CODING.match(line))
-    ]
-    return any(not name.replace(b"_", b"-").startswith(b"utf-8") for name in declared[:1])
 
 
 def _decode_as_cp1252(error: UnicodeError) -> tuple[str, int]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from autograder.base.text_files import NotText, decode_text, floats_to_ints, parse_toml
+from autograder.base.text_files import NotText, decode_text, floats_to_ints
 
 TEXT = "# für alle\nseeds = 1\n"
 ENCODINGS = ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"]
@@ -25,17 +25,6 @@ def test_error_names_the_undecodable_line() -> None:
         decode_text("one\r\ntwo\r\nzwölf\r\n".encode("cp1252"))
     with pytest.raises(NotText, match=r"^line 2 is not UTF-16 text"):
         decode_text("one\ntwo".encode("utf-16") + b"\x00")
-
-
-@pytest.mark.parametrize("encoding", ["cp1252", "cp437", "mac_roman"])
-def test_comments_may_use_any_encoding(encoding: str) -> None:
-    assert parse_toml(TEXT.encode(encoding)) == {"seeds": 1}
-
-
-@pytest.mark.parametrize("text", ["a = 'ä'", "ä = 1", "[a]\nb = ['ä']", "'ä' = 1", "# ä\na ="])
-def test_encoding_outside_comments_is_not_guessed(text: str) -> None:
-    with pytest.raises(NotText):
-        parse_toml(text.encode("cp1252"))
 
 
 def test_whole_floats_become_integers() -> None:

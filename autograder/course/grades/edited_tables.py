@@ -27,7 +27,7 @@ from autograder.course.grades.table_rows import header_row
 from autograder.course.grades.term import Term
 from autograder.course.grades.verdicts import JSON_FILE, Points, read_rows
 from autograder.course.spreadsheets.cells import is_same_number, number_in
-from autograder.course.spreadsheets.csv_table import TableError, read_tables
+from autograder.course.spreadsheets.csv_table import Row, TableError, read_tables, require_fit
 from autograder.course.spreadsheets.records import Record, column_name
 
 _STUDENT, _POINTS, _FINAL, _FILES = "student", "points", "final_points", "hand_in"
@@ -135,19 +135,21 @@ def _read_table(file: Path) -> Iterator[Record]:
     has_header = has_rows = False
     try:
         for _, rows in read_tables(file):
-            header: list[str] = []
+            header = Row([])
+            names: list[str] = []
             has_rows |= bool(rows)
             for row in rows:
                 if {_STUDENT, _POINTS} <= {*(labels := list(map(column_name, row)))}:
-                    header, has_header = labels, True
+                    header, names, has_header = row, labels, True
                 elif header:
-                    cells = dict.fromkeys(header, "") | dict(zip(header, row, strict=False))
+                    require_fit(file, header, row)
+                    cells = dict.fromkeys(names, "") | dict(zip(names, row, strict=False))
                     yield cells | {_STUDENT: cells[_STUDENT].removeprefix("'").strip()}
         if has_rows and not has_header:
             raise TableError(f"{file} has lost its columns {_STUDENT} and {_POINTS}.")
     except TableError as error:
         raise EditedGrades(
-            f"{error}\nIt may have edited grades, so nothing was written. Move or delete it."
+            f"{error}\nIt may have edited grades, so nothing was written. Repair, move or delete it."
         ) from None
 
 

@@ -10,6 +10,7 @@ import csv
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 
+from autograder.course.errors import CourseError
 from autograder.course.files import private_directory, reading, writing_csv
 from autograder.course.spreadsheets.csv_table import TableError, read_table
 from autograder.course.submissions.batches import batches_of
@@ -77,10 +78,12 @@ def _read_record(batch: Path, lab: str) -> list[Row]:
 
 
 def _read_copy(file: Path) -> list[Row]:
-    try:
-        header, *lines = ([cell.value for cell in row] for row in read_table(file).cells)
-    except TableError:
+    if not file.exists():
         return []
+    try:
+        header, *lines = [row.raw for row in read_table(file).rows if row] or [()]
+    except TableError as error:
+        raise CourseError(str(error)) from None
     rows = (dict(zip(header, line, strict=False)) for line in lines)
     return [{key: row.get(key, "") for key in HEADER} for row in rows]
 

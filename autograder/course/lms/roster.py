@@ -27,7 +27,14 @@ from autograder.course.spreadsheets.column_labels import (
     normalize_name,
     unaccented_name,
 )
-from autograder.course.spreadsheets.csv_table import Rows, TableError, read_tables
+from autograder.course.spreadsheets.csv_table import (
+    Row,
+    Rows,
+    TableError,
+    read_tables,
+    require_fit,
+    too_many_cells,
+)
 
 CANVAS = {"student", "sisloginid"}  # its gradebook has at least one of these columns
 GRADESCOPE = {"submissionid", "latenesshms"}  # the same for its scores file
@@ -95,9 +102,9 @@ def read_roster(file: Path) -> tuple[list[Person], str]:
     Raises:
         TableError: The file cannot be read, or lists no students.
     """
-    labels: list[str] = []
+    labels: Sequence[str] = []
     for sheet, rows in read_tables(file):
-        if people := people_in(rows):
+        if people := read_people(file, rows):
             return list(dict.fromkeys(people.values())), sheet
         labels = labels or (rows[max(header_of(rows), 0)] if rows else [])
     if not labels:
@@ -106,6 +113,21 @@ def read_roster(file: Path) -> tuple[list[Person], str]:
         f"{file} lists no students: it needs a column labeled Username, Email or Name, and a row "
         f"for each student. Its labels are {', '.join(map(repr, labels[:10]))}."
     )
+
+
+def read_people(file: Path, rows: Sequence[Row]) -> dict[int, Person]:
+    """Return `people_in(rows)`, or raise `TableError` if a student's row does not fit the header."""
+    people, at = people_in(rows), header_of(rows)
+    if at < 0 or not kinds_of(rows[at]):  # the students are known by their addresses alone
+        return people
+    kinds = column_kinds(rows, at)
+    header = Row([*rows[at].raw, *[""] * (max(kinds) + 1 - len(rows[at]))])
+    has_only_names = _width(header) == 1 and [*kinds.values()] == ["full"]
+    for row in (rows[n] for n in people):
+        require_fit(file, header, row)
+        if has_only_names and any(row[max(kinds) + 1 :]):  # a spreadsheet has padded the header
+            raise too_many_cells(file, row)
+    return people
 
 
 def people_in(rows: Rows) -> dict[int, Person]:

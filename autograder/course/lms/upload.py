@@ -65,7 +65,7 @@ def write_uploads(
         if not students:
             file.unlink(missing_ok=True)
             return None
-        write_bytes(file, table.excerpt([header, *maxima, *sorted(students)], columns))
+        write_bytes(file, table.excerpt([header, *maxima, *sorted(students)], columns).encode())
         return file
 
     return Uploads(write("upload", [*same, *new]), write("upload-new", new if same else ()))

@@ -18,7 +18,7 @@ from autograder.course.files import writing_csv
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.spreadsheets.column_labels import normalize_id
-from autograder.course.spreadsheets.csv_table import TableError, read_tables
+from autograder.course.spreadsheets.csv_table import TableError, read_tables, require_fit
 
 HEADER = "file", "why", "one of", "lab", "student"
 NOBODY = "-"
@@ -172,5 +172,7 @@ def _read(file: Path) -> list[_Row]:
         if header[-1] == "student":
             spilled = [row.pop(f"column {n + 1}", "") for n in range(len(header), len(cells))]
             row["student"] = ", ".join(filter(None, [row["student"], *spilled]))
+        else:
+            require_fit(file, rows[at], cells)
         found.append(row | {"lab": normalize_id(row["lab"])})
     return found

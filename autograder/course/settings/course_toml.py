@@ -18,7 +18,7 @@ import msgspec
 from autograder.base.catalog import LABS, RENAMED_TESTS, Lab, assignment_named
 from autograder.base.shell import display_path
 from autograder.base.steps import MODES, Mode
-from autograder.base.text_files import NotText, floats_to_ints, parse_toml
+from autograder.base.text_files import NotText, decode_text, floats_to_ints
 from autograder.base.verdict import Grade, LabVerdict
 from autograder.cluster.runner.decorators import original_name
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
@@ -204,7 +204,7 @@ def read_settings(file: Path, gradebook: Query | None = None) -> CourseSettings:
     gradebook = gradebook or functools.partial(query_file, file.parent / DATABASE)
     try:
         with file.open("rb") as opened:
-            data = parse_toml(opened.read(_MAX_FILE_BYTES))
+            data = tomllib.loads(decode_text(opened.read(_MAX_FILE_BYTES)))
         return parse_settings(floats_to_ints(data), str(file.absolute().parent), gradebook)
     except OSError as error:
         raise SettingsError(f"{file} cannot be read: {error.strerror}.") from None

@@ -101,8 +101,8 @@ def parse_extension(value: object, due: datetime, zone: tzinfo | None) -> dateti
             zone = zone or due.tzinfo or UTC
             due = _localize(_wall_clock(due, zone) + days * DAY, zone)
         return due + timedelta(hours=amounts["hour"], minutes=amounts["minute"])
-    # A spreadsheet stores 48:00 as a date near its epoch.
-    if re.match(r"(?:1899|190\d)-", str(value)):
+    # A spreadsheet stores 48:00 as a duration, or as a date near its epoch.
+    if re.match(r"(?:1899|190\d)-|(?:\d+ days?, )?\d+:\d\d:\d\d\Z", str(value)):
         raise ValueError(
             'the cell looks like hours and minutes. Write a duration such as "48 hours"'
         )

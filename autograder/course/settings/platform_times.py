@@ -5,33 +5,37 @@ Each `*_date` function converts a platform's text to ISO 8601, and returns other
 
 from __future__ import annotations
 
+import functools
 import re
 import unicodedata
+from contextlib import suppress
 from datetime import datetime
-
-from autograder.course.spreadsheets.column_labels import unaccented_name
+from typing import Any
 
 # Brightspace writes times in the instructor's locale, and usually omits the colon. Programs that
 # unpack a download may replace a colon with another character.
 BRIGHTSPACE_TIME = (
-    r"(?:(?P<iso>\d{4}-\d\d-\d\d)|(?P<day>[^-]*)(?P<year>\d{4})),?\s(?:[^\W\d]+\s){0,2}"
+    r"(?P<day>(?:\d{4}-\d\d-\d\d|[^-]*\d{4}),?\s(?:[^\W\d]+\s){0,2})"
     r"(?P<hour>\d\d?)(?P<colon>[^\d\s]?|\sh\s)(?P<minute>\d\d)(?:(?P=colon)(?P<second>\d\d))??"
     r"(?P<suffix>[^-\s\d]*(?:\s[^-\s]+){0,2})"
 )
-_MOODLE_TIME = re.compile(
-    r"(?:\D*(?P<iso>\d{4}[-/年년] ?\d\d?[-/月월] ?\d\d?)|(?P<day>\D*\d\d?\D+)(?P<year>\d{4}))\D+"
-    r"(?P<hour>\d\d?)[:.h](?P<minute>\d\d)(?::(?P<second>\d\d))?"
-    r" ?(?:[ap]\.? ?m\.?|uhr|uur|h|[上下]午|午[前後]|오[전후])?",
+# dateparser would invent a missing time of day and guess the order in 03/04/2026. It therefore gets
+# only a text with a clock time, whose month is either named or follows the year.
+_COMPLETE_TIME = re.compile(
+    r"\D*(?:\d{4}[-/年년] ?\d\d?[-/月월] ?(?P<last>\d\d?)|(?P<first>\d\d?)(?: \d\d?[月월])?\D+\d{4})"
+    r"\D+(?P<hour>\d\d?)[:.h](?P<minute>\d\d)(?::\d\d)?"
+    r" ?(?:[ap]m\.?|uhr|uur|h\w*|[上下]午|午[前後]|오[전후])?",
     re.IGNORECASE,
 )
-_HALF_DAY = re.compile(r"(?<![a-z])(?:a|(p))\.?\s?m\b(?! \d+[. ])|上午|午前|오전|(下午|午後|오후)")
-# Month name prefixes in English, German, French, Spanish, Catalan, Galician, Portuguese, Italian, Dutch
-# and Russian.
-MONTHS = (
-    "[jx]an|ene|gen|янв", "feb|fev|фев", "mar(?!r)|mrz|maa|mrt|мар", "apr|avr|abr|апр",
-    "may|mai|mag|mei|ма[ия]", "[jx]un|juin|giu|июн", "[jx]ul|juil|lug|июл", "aug|aou|ago|авг",
-    "sep|set|сен", "oct|okt|out|ott|окт", "nov|ноя", "de[csz]|dic|дек",
-)  # fmt: skip
+_UNKNOWN_TO_DATEPARSER = re.compile(
+    r"\A\D+(?=\d{4}|\d\d?\.? (?:de )?[^\W\d]{3})"  # words before the date, as in `Prazo até 9 nov.`
+    r"| d[eo]\b|(?<=[apAP])\. ?(?=[mM]\b)|(?<=juil)l\b"  # Galician `do`, Spanish `p. m.`, Canadian `juill.`
+)
+# Languages that agree on every month's name. `listopada` is November in Polish, but October in Croatian.
+_LANGUAGES = (
+    "en de fr es ca gl pt it nl ru zh ja ko "
+    "af bg bs da el et eu fi fil hu id is lv mk ms nb nn ro sk sl sq sr sv sw tr uk"
+)
 
 
 def gradescope_date(text: str) -> str:
@@ -42,35 +46,40 @@ def gradescope_date(text: str) -> str:
 
 def brightspace_date(text: str) -> str:
     """Convert a time such as `Nov 9, 2026 430 PM`, `9 novembre 2026 16:30` or `2026-11-09 1630`."""
-    return _to_iso(re.fullmatch(BRIGHTSPACE_TIME, text)) or text
+    if not (found := re.fullmatch(BRIGHTSPACE_TIME, text)):
+        return text
+    clock = f"{found['hour']}:{found['minute']}:{found['second'] or '00'}"
+    suffix = re.sub(r" \(?\d+\)?\Z", "", found["suffix"])  # the number of a folder's copy
+    return _to_iso(found["day"] + clock + suffix) or text
 
 
 def moodle_date(text: str) -> str:
     """Convert a time such as `Monday, 9 November 2026, 4:30 PM` or `2026年11月9日 星期一 16:30`."""
-    plain = unicodedata.normalize("NFKC", text)
-    plain = re.sub(r"\b(\d\d?) (\d\d?)[月월] (\d{4})", r"\3-\2-\1", plain)
-    return _to_iso(_MOODLE_TIME.fullmatch(plain)) or text
+    return _to_iso(text) or text
 
 
-def _to_iso(found: re.Match[str] | None) -> str | None:
-    if found is None:
+@functools.cache
+def _to_iso(text: str) -> str | None:
+    text = _UNKNOWN_TO_DATEPARSER.sub("", unicodedata.normalize("NFKC", text))
+    if not (found := _COMPLETE_TIME.fullmatch(text)):
         return None
-    if found["iso"]:
-        year, month, day = map(int, re.findall(r"\d+", found["iso"]))
-    else:
-        # The month is the last word, because a weekday may precede it.
-        word = unaccented_name(["", *re.findall(r"[^\W\d_]{3,}", found["day"])][-1])
-        months = [n for n, names in enumerate(MONTHS, 1) if re.match(names, word)]
-        days = re.findall(r"\d{1,9}", found["day"])
-        if not months or len(days) != 1:
-            return None
-        year, month, day = int(found["year"]), months[0], int(days[0])
-    hour = int(found["hour"])
-    if hour <= 12 and (half := _HALF_DAY.search(found[0].lower())):
-        hour = hour % 12 + 12 * any(half.groups())
-    try:
-        return str(
-            datetime(year, month, day, hour, int(found["minute"]), int(found["second"] or 0))
-        )
-    except ValueError:
+    with suppress(ValueError):
+        return str(datetime.fromisoformat(text))
+    moment = _parser("DMY" if found["first"] else "YMD").get_date_data(text).date_obj
+    if moment is None or moment.tzinfo:  # an abbreviation such as CST names several zones
         return None
+    written = int(found["first"] or found["last"]), int(found["hour"]) % 12, int(found["minute"])
+    return str(moment) if (moment.day, moment.hour % 12, moment.minute) == written else None
+
+
+@functools.cache
+def _parser(order: str) -> Any:
+    from dateparser.date import DateDataParser  # slow to import
+
+    settings = {
+        "DATE_ORDER": order,
+        "PARSERS": ["absolute-time"],
+        "STRICT_PARSING": True,
+        "TIMEZONE": "UTC",  # so that the computer's zone plays no part
+    }
+    return DateDataParser(languages=_LANGUAGES.split(), use_given_order=True, settings=settings)

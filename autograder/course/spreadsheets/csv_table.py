@@ -1,34 +1,25 @@
-"""Reading and editing of CSV tables in any encoding and with any separator.
-
-A table records each cell's position in the text, so that editing some cells preserves all other bytes.
-"""
+"""Reading of tables from CSV files and workbooks, and editing of CSV files."""
 
 from __future__ import annotations
 
+import csv
+import io
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
-from dataclasses import dataclass
-from functools import cached_property
+from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import NamedTuple
 
-from autograder.course.spreadsheets.column_labels import kind_of
+from autograder.base.text_files import NotText, decode_text, encoding_of
 from autograder.course.spreadsheets.xlsx_reader import MAX_CELLS, WorkbookError, read_sheets
-from autograder.grading.source_text import detect_utf16
 
 _SEPARATORS = ",;\t|"
-_MAX_TABLE_BYTES = 16 << 20  # bytes
-_SAMPLE_LENGTH = 1 << 16  # characters used to detect the separator
-_XLS_SIGNATURE = b"\xd0\xcf\x11\xe0"
-_BYTE_ORDER_MARK = "\ufeff"
-# A first line that names the separator.
-_SEPARATOR_LINE = re.compile(r'\ufeff?"?sep=(.)"?\r?\n', re.IGNORECASE)
-# Encodings in which spreadsheets save CSV: Western (Windows, Mac), Russian, Japanese, Chinese, Korean.
-_CODE_PAGES = "cp1252", "latin-1", "mac-roman", "cp1251", "cp932", "gbk", "cp950", "cp949"
+_MAX_TABLE_BYTES = 16 << 20
+_SAMPLE_LENGTH = 1 << 16  # characters used to choose the separator
+_XLS_SIGNATURE, _XLSX_SIGNATURE = b"\xd0\xcf\x11\xe0", b"PK\x03"
+_SEPARATOR_LINE = re.compile(r'"?sep=([^"\r\n])"?[\r\n]', re.IGNORECASE)  # Excel's convention
 
-Rows = list[list[str]]
+Rows = Sequence[Sequence[str]]
 Place = tuple[int, int]  # row and column
 
 
@@ -36,129 +27,108 @@ class TableError(Exception):
     """A table is unreadable or unusable. The message is meant for the user."""
 
 
-class Cell(NamedTuple):
-    """A cell's value, and its span in the text, including any quotes."""
+class Row(list[str]):
+    """A row's values without the whitespace around them, which `raw` retains."""
 
-    value: str
-    begin: int
-    end: int
+    def __init__(self, raw: Sequence[str]) -> None:
+        super().__init__(map(str.strip, raw))
+        self.raw = raw
+
+    @property
+    def has_indented_cell(self) -> bool:
+        """Whether a value follows its separator after a space, as `Béla` in `Müller, Béla,s1`."""
+        return any(cell.startswith(" ") and cell.strip() for cell in self.raw[1:])
 
 
 @dataclass(frozen=True)
 class Table:
-    """A CSV file's text, with its detected encoding and separator."""
+    """A CSV file's rows, and the format in which to write them back."""
 
-    text: str
+    rows: Sequence[Row]
     encoding: str
     separator: str
+    newline: str
+    quotes_all: bool
 
-    @cached_property
-    def cells(self) -> list[list[Cell]]:
-        """The cells, by row."""
-        return parse_cells(self.text, self.separator)
-
-    @property
-    def rows(self) -> Rows:
-        """The values by row, stripped of surrounding whitespace."""
-        return [[cell.value.strip() for cell in row] for row in self.cells]
-
-    def changed(self, values: Mapping[Place, str]) -> bytes:
-        """Return the file's contents with new values in some cells and everything else unchanged.
+    def changed(self, values: Mapping[Place, str]) -> Table:
+        """Return the table with new values in some cells.
 
         Short rows are padded if needed, because Excel omits empty cells at the end of a row.
         """
-        parts, end = [], 0
-        widths = [len(row) for row in self.cells]
-        for (row, column), value in sorted(values.items()):
-            cells, missing = self.cells[row], max(0, column + 1 - widths[row])
-            cell = cells[column] if column < len(cells) else Cell("", cells[-1].end, cells[-1].end)
-            parts += [self.text[end : cell.begin], self.separator * missing]
-            parts.append(self._written(value, cell))
-            end, widths[row] = cell.end, widths[row] + missing
-        return "".join([*parts, self.text[end:]]).encode(self.encoding)
+        rows = list(self.rows)
+        for (row, column), value in values.items():
+            cells = [*rows[row].raw, *[""] * (column + 1 - len(rows[row]))]
+            cells[column] = value
+            rows[row] = Row(cells)
+        return replace(self, rows=rows)
 
-    def excerpt(self, rows: Iterable[int], columns: Sequence[int]) -> bytes:
-        """Return the contents of a file with only these rows and columns, in the same format."""
-        parts = [_BYTE_ORDER_MARK] if self.text.startswith(_BYTE_ORDER_MARK) else []
-        newline = "\r\n" if "\r\n" in self.text else "\n"
-        for row in rows:
-            cells = {n: self.text[cell.begin : cell.end] for n, cell in enumerate(self.cells[row])}
-            parts += [self.separator.join(cells.get(n, "") for n in columns), newline]
-        return "".join(parts).encode(self.encoding)
+    def excerpt(self, rows: Iterable[int], columns: Sequence[int]) -> Table:
+        """Return a table with only these rows and columns."""
+        cells = (dict(enumerate(self.rows[row].raw)) for row in rows)
+        return replace(self, rows=[Row([each.get(n, "") for n in columns]) for each in cells])
 
-    def _written(self, value: str, cell: Cell) -> str:
-        """Quote a value if the cell was quoted before or the value requires it."""
-        was_quoted = self.text[cell.begin : cell.end].startswith('"')
-        if was_quoted or any(char in value for char in f'{self.separator}"\r\n'):
-            return '"{}"'.format(value.replace('"', '""'))
-        return value
+    def encode(self) -> bytes:
+        """Return the contents of a file with this table."""
+        text = io.StringIO()
+        writer = csv.writer(
+            text,
+            delimiter=self.separator,
+            lineterminator=self.newline,
+            quoting=csv.QUOTE_ALL if self.quotes_all else csv.QUOTE_MINIMAL,
+        )
+        writer.writerows(row.raw for row in self.rows)
+        return text.getvalue().encode(self.encoding)
 
 
 def read_table(file: Path) -> Table:
     """Read a CSV file. Raise `TableError` if it is unreadable, too large, or a workbook."""
-    data = _read_table_bytes(file)
-    if data.startswith(b"PK\x03"):
+    data = _read_bytes(file)
+    if data.startswith(_XLSX_SIGNATURE):
         raise TableError(f"{file} is a workbook: export the gradebook as .csv.")
-    return _parse_table(file, data)
+    return _parse_table(file, data, "CSV UTF-8")
 
 
-def _parse_table(file: Path, data: bytes) -> Table:
-    """Parse the content of a file as a text table. Raises `TableError` if it has too many cells."""
-    text, encoding = _decode_table(data)
-    if match := _SEPARATOR_LINE.match(text):
-        separator = match[1]
-    else:
-        separator = max(
-            _SEPARATORS,
-            key=lambda candidate: _regularity(parse_cells(text[:_SAMPLE_LENGTH], candidate)),
-        )
-    if text.count(separator) + max(text.count("\n"), text.count("\r")) > MAX_CELLS:
-        raise TableError(f"{file} has more than {MAX_CELLS:,} cells.")
-    return Table(text, encoding, separator)
-
-
-def _decode_table(data: bytes) -> tuple[str, str]:
-    """Return the text, including any byte order mark, and its encoding.
-
-    A file that is not Unicode is read in the code page in which most of its labels are known.
-    """
-    if detect_utf16(data):
-        encoding = "utf-16-be" if data[:1] in (b"\xfe", b"\0") else "utf-16-le"
-        return data.decode(encoding, "replace"), encoding
-    with suppress(UnicodeDecodeError):
-        return data.decode(), "utf-8"
-    return max(_decodings(data), key=lambda each: _known_labels(each[0]))
-
-
-def _decodings(data: bytes) -> Iterator[tuple[str, str]]:
-    for encoding in _CODE_PAGES:
-        with suppress(UnicodeDecodeError):
-            yield data.decode(encoding), encoding
-
-
-def _known_labels(text: str) -> int:
-    return sum(kind_of(cell) is not None for cell in re.split(r"[,;\t|\r\n]", text[:2_000]))
-
-
-def read_tables(file: Path, formatted: bool = False) -> Iterator[tuple[str, Rows]]:
-    """Yield the name and the non-empty rows of each sheet. A text table is one sheet without a name.
-
-    With `formatted`, a workbook's dates become ISO text, and its percentages end in `%`.
+def read_tables(file: Path) -> Iterator[tuple[str, list[Row]]]:
+    """Yield the name and the non-empty rows of each sheet. A CSV file is one sheet without a name.
 
     Raises:
         TableError: The file cannot be read, or exceeds a limit.
     """
-    data = _read_table_bytes(file)
-    if not data.startswith(b"PK\x03"):
-        yield "", [row for row in _parse_table(file, data).rows if any(row)]
+    data = _read_bytes(file)
+    if not data.startswith(_XLSX_SIGNATURE):
+        table = _parse_table(file, data, "CSV UTF-8, or as an .xlsx workbook")
+        yield "", list(filter(any, table.rows))
         return
     try:
-        yield from read_sheets(data, formatted)
+        for name, rows in read_sheets(data):
+            yield name, list(map(Row, rows))
     except WorkbookError as error:
-        raise TableError(f"{file} {error}: save the list as .csv.") from None
+        raise TableError(f"{file} {error}: save it as CSV UTF-8.") from None
 
 
-def _read_table_bytes(file: Path) -> bytes:
+def require_fit(file: Path, header: Row, row: Row) -> None:
+    """Raise `TableError` if a row has more cells than its header, because a value was split.
+
+    An empty cell past the last column is usually a stray separator, and a cell without a label a remark.
+    But a split `Müller, Béla` also pushes a cell there, and then shows by its space.
+    """
+    labeled = max((n + 1 for n, label in enumerate(header) if label), default=0)
+    may_be_split = len(row) > len(header) or any(row[labeled:])
+    if any(row[len(header) :]) or (
+        may_be_split and row.has_indented_cell and not header.has_indented_cell
+    ):
+        raise too_many_cells(file, row)
+
+
+def too_many_cells(file: Path, row: Row) -> TableError:
+    """Return the error for a row with a cell that belongs to no column."""
+    return TableError(
+        f"{file}: the row {','.join(row.raw)!r:.200} has more cells than the header. "
+        "Put quotation marks around a value that contains a comma, or label every column."
+    )
+
+
+def _read_bytes(file: Path) -> bytes:
     """Return a file's contents. Raise `TableError` if it is unreadable, too large, or an old `.xls`."""
     try:
         with file.open("rb") as opened:
@@ -168,34 +138,37 @@ def _read_table_bytes(file: Path) -> bytes:
     if len(data) > _MAX_TABLE_BYTES:
         raise TableError(f"{file} is larger than the limit of {_MAX_TABLE_BYTES >> 20} MiB.")
     if data.startswith(_XLS_SIGNATURE):
-        raise TableError(f"{file} is in an old Excel format: save it as .csv.")
+        raise TableError(f"{file} is in an old Excel format: save it as CSV UTF-8.")
     return data
 
 
-def parse_cells(text: str, separator: str) -> list[list[Cell]]:
-    """Parse CSV text into rows of cells."""
-    end = re.escape(separator)
-    cell = re.compile(rf'(?:"((?:[^"]|"")*+)(?:"|\Z))?([^{end}\r\n]*)({end}|\r\n|\r|\n|\Z)')
-    rows: list[list[Cell]] = [[]]
-    position = 1 if text.startswith(_BYTE_ORDER_MARK) else 0
-    while match := cell.match(text, position):
-        value = (match[1] or "").replace('""', '"') + match[2]
-        rows[-1].append(Cell(value, match.start(), match.end(2)))
-        position = match.end()
-        if match[3] == "":
-            break
-        if match[3] != separator:
-            rows.append([])
-            if position == len(text):
-                rows.pop()
-                break
-    return rows
+def _parse_table(file: Path, data: bytes, save_as: str) -> Table:
+    try:
+        text = decode_text(data, keep_newlines=True)  # a cell may contain some
+    except NotText as error:
+        raise TableError(f"{file}: {error.problem}: save the file as {save_as}.") from None
+    separator = _separator_of(text[:_SAMPLE_LENGTH])
+    if text.count(separator) + max(text.count("\n"), text.count("\r")) > MAX_CELLS:
+        raise TableError(f"{file} has more than {MAX_CELLS:,} cells.")
+    rows = list(map(Row, _split(text, separator)))
+    quotes_all = bool(rows) and text.startswith(separator.join(f'"{c}"' for c in rows[0].raw))
+    newline = "\r\n" if "\r" in text else "\n"
+    return Table(rows, encoding_of(data), separator, newline, quotes_all)
 
 
-def _regularity(rows: list[list[Cell]]) -> int:
-    """Score how table-like the rows are, in order to choose the CSV separator.
+def _split(text: str, separator: str) -> Iterator[list[str]]:
+    csv.field_size_limit(_MAX_TABLE_BYTES)  # a cell of Moodle's worksheet may hold a whole essay
+    return csv.reader(io.StringIO(text, newline=""), delimiter=separator)
 
-    The score is the largest total of cells in rows of equal length, ignoring rows with one cell.
+
+def _separator_of(sample: str) -> str:
+    """Return the separator that the first line names, or that gives most cells in rows of one width.
+
+    `csv.Sniffer` gives up on a table with a title, or with rows that omit their last cells.
     """
-    lengths = Counter(len(row) for row in rows if len(row) > 1)
-    return max((length * number for length, number in lengths.items()), default=0)
+
+    def score(separator: str) -> int:
+        widths = Counter(len(row) for row in _split(sample, separator) if len(row) > 1)
+        return max((width * rows for width, rows in widths.items()), default=0)
+
+    return named[1] if (named := _SEPARATOR_LINE.match(sample)) else max(_SEPARATORS, key=score)

@@ -7,7 +7,13 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import pairwise
 from pathlib import Path
 
-from autograder.course.spreadsheets.csv_table import TableError, read_tables
+from autograder.course.spreadsheets.csv_table import (
+    Row,
+    TableError,
+    read_tables,
+    require_fit,
+    too_many_cells,
+)
 
 Record = dict[str, str]  # a row's cells, by the name of the column
 
@@ -32,26 +38,28 @@ def read_records(
         TableError: If the file is unreadable, or its header or the shape of a row is wrong.
     """
     needs, found = f"one column each for {', '.join(required)}", False
-    for sheet, rows in read_tables(file, formatted=True):
-        header: list[str] = []
+    for sheet, rows in read_tables(file):
+        header = Row([])
+        names: list[str] = []
         for row in rows:
             labels = list(map(column_name, row))
             place = f"{file}: the row {','.join(row):.200}"
             place += f" on the sheet {sheet!r:.40}" if sheet else ""
             if all(labels.count(name) == 1 for name in required):
-                header, found = labels, True
+                header, names, found = row, labels, True
                 if optional:
                     _check_labels(place, labels, [*required, *optional], is_extra)
             elif header:
-                unnamed = [cell for name, cell in zip(header, row, strict=False) if not name]
+                require_fit(file, header, row)
+                unnamed = [cell for name, cell in zip(names, row, strict=False) if not name]
                 # An unquoted number such as 2,5 adds a cell, and may push an empty one off the end.
                 is_split = row[len(header) :] and any(
                     whole.isdigit() and re.fullmatch(r"\d\d?", part)
                     for whole, part in pairwise(row)
                 )
-                if is_split or any(row[len(header) :]) or (optional and any(unnamed)):
-                    raise TableError(f"{place} has more cells than the header.")
-                yield dict.fromkeys(header, "") | dict(zip(header, row, strict=False))
+                if is_split or (optional and any(unnamed)):
+                    raise too_many_cells(file, row)
+                yield dict.fromkeys(names, "") | dict(zip(names, row, strict=False))
             elif optional and sum(map(bool, row)) > len(required):
                 raise TableError(f"{place} needs to be, or to follow, a header with {needs}.")
     if not found:

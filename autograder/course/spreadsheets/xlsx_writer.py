@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib.util
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -12,21 +11,9 @@ from autograder.course.files import atomic_write
 Value = str | float
 
 
-def can_write() -> bool:
-    """Return whether openpyxl, which is part of the `course` extra, is installed."""
-    return importlib.util.find_spec("openpyxl") is not None
-
-
 @contextmanager
 def writing_workbook(file: Path) -> Iterator[Callable[[Sequence[Value]], None]]:
-    """Yield a function that appends a row, and save the workbook atomically at the end.
-
-    If openpyxl is not installed, no workbook is written.
-    """
-    if not can_write():
-        file.unlink(missing_ok=True)  # an existing workbook would be out of date
-        yield lambda row: None
-        return
+    """Yield a function that appends a row, and save the workbook atomically at the end."""
     from openpyxl import Workbook
     from openpyxl.cell import WriteOnlyCell
 

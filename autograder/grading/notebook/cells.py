@@ -17,6 +17,7 @@ from typing import Any
 import msgspec
 
 from autograder.base.catalog import LABS, Lab
+from autograder.base.text_files import decode_text, encoding_of
 from autograder.grading.notebook.magics import Header as Header
 from autograder.grading.notebook.magics import Piece, split_cell
 from autograder.grading.notebook.magics import split_header as split_header
@@ -179,9 +180,9 @@ class NotebookMetadata(msgspec.Struct, frozen=True):
 
 def parse(data: bytes) -> Notebook:
     """Parse the contents of an `.ipynb` file. Raise `InvalidNotebook` if it is not a notebook."""
-    if data.startswith((b"\xff\xfe", b"\xfe\xff")):
-        data = data.decode("utf-16", "replace").encode()
-    raw = _decode_notebook(data.removeprefix(b"\xef\xbb\xbf"))
+    if encoding_of(data) != "utf-8":
+        data = decode_text(data, "replace").encode()
+    raw = _decode_notebook(data)
     metadata = _decode_or_default(raw.metadata, _read_notebook_metadata, NotebookMetadata())
     all_cells = raw.all_cells()
     cells = [_decode_cell(cell) for cell in islice(all_cells, MAX_CELLS)]

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+import openpyxl
 import pytest
 
 from autograder.base.verdict import Verdict
@@ -62,7 +63,6 @@ def test_each_student_appears_once_in_each_table(tmp_path: Path) -> None:
 
 
 def test_workbook_matches_the_csv_and_has_no_formulas(tmp_path: Path) -> None:
-    openpyxl = pytest.importorskip("openpyxl")
     names = ["ada", "=1+1", "Zoë"]
     _, rows, _ = export(tmp_path, {name: result(Verdict.FAIL) for name in names})
     header, *found = openpyxl.load_workbook(tmp_path / WORKBOOK).active.iter_rows()
@@ -72,15 +72,6 @@ def test_workbook_matches_the_csv_and_has_no_formulas(tmp_path: Path) -> None:
         points, max_points = (row[list(same).index(name)] for name in ("points", "max_points"))
         assert (points.value, max_points.value) == (int(same["points"]), int(same["max_points"]))
         assert "f" not in {cell.data_type for cell in row}  # a formula
-
-
-def test_stale_workbook_is_removed_without_openpyxl(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    (tmp_path / WORKBOOK).write_bytes(b"old")
-    monkeypatch.setattr("autograder.course.spreadsheets.xlsx_writer.can_write", lambda: False)
-    export(tmp_path, {"ada": result()})
-    assert not (tmp_path / WORKBOOK).exists()
 
 
 def test_missing_record_is_an_error(tmp_path: Path) -> None:

@@ -184,6 +184,8 @@ BRIGHTSPACE_TIMES = {
     "Nov 9, 2026 9\uf03a47 PM": EVENING,  # a colon that was stored on a Windows drive
     "Nov 9, 2026 9:47\u202fPM": EVENING,
     "Nov 9, 2026 947pm": EVENING,
+    "Nov 9, 2026 947 PM (2)": EVENING,
+    "2026-11-09 9:47 p.m.": EVENING,
     "Nov 9, 2026 9:47:05 PM": EVENING.replace(second=5),
     "Nov 9, 2026 12:05 AM": datetime(2026, 11, 9, 0, 5),
     "Nov 9, 2026 1205 PM": datetime(2026, 11, 9, 12, 5),
@@ -195,8 +197,8 @@ BRIGHTSPACE_TIMES = {
     "9 de noviembre de 2026 9:47 p. m.": EVENING,
     "2026-11-09 21:47": EVENING,
     "2026-11-09 214705": EVENING.replace(second=5),
-    "9 marraskuuta 2026 21.47": None,  # Finnish for November, which begins like March
-    "9 listopada 2026 21:47": None,
+    "9 marraskuuta 2026 21.47": EVENING,  # Finnish for November, which begins like March
+    "9 listopada 2026 21:47": None,  # November in Polish, October in Croatian
     "Nov 9, 2026 25:47": None,
 }
 
@@ -375,8 +377,8 @@ def test_an_invalid_download_is_rejected_with_a_message(content: bytes, message:
         (b"", "is empty"),
         (b"a,b\n1,2\n", "lists no students: it needs a column labeled Username, Email or Name"),
         (b"Username,Email\n", "lists no students"),
-        (b"\xd0\xcf\x11\xe0", "is in an old Excel format: save it as .csv"),
-        (b"PK\x03\x04", "is not a readable .xlsx workbook: save the list as .csv"),
+        (b"\xd0\xcf\x11\xe0", "is in an old Excel format: save it as CSV UTF-8"),
+        (b"PK\x03\x04", "is not a readable .xlsx workbook: save it as CSV UTF-8"),
     ],
 )
 def test_an_invalid_roster_is_rejected_with_a_message(content: bytes, message: str) -> None:

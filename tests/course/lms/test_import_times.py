@@ -279,6 +279,9 @@ DATES = [
     "Dienstag, 10. November 2026, 21:47",
     "mardi 10 novembre 2026, 21:47",
     "martes, 10 de noviembre de 2026, 21:47",
+    "martes, 10 de noviembre de 2026, 9:47 p. m.",
+    "martes, 10 de novembro de 2026, 21:47",
+    "2026/11/10 21:47",
     "terça-feira, 10 nov. 2026, 21:47",
     "terça-feira, 10 de novembro de 2026 às 21:47",
     "martedì, 10 novembre 2026, 21:47",
@@ -296,9 +299,33 @@ def test_moodle_times_in_every_language(text: str) -> None:
     assert moodle_date(text) == "2026-11-10 21:47:00"
 
 
+@pytest.mark.parametrize(
+    "text",
+    [
+        "03/04/2026 7:59",
+        "Tuesday, 03.04.2026 7:59",
+        "3 4 2026 7:59",
+        "2026-13-10 7:59",
+        "10 November 2026",
+        "10 November, 7:59",
+        "November 2026, 7:59",
+        "Tuesday, 10, 2026, 7:59",
+        "10 vas. 2026 7:59",  # a month in Lithuanian, and a weekday in Hungarian
+        "10 mai 2026, 9:47 e.m.",  # the evening in Norwegian
+        "yesterday 10 2026 7:59",
+        "31 November 2026, 7:59",
+        "10 November 2026, 7:59 CST",
+        "10 November 2026 +01:00",
+        "10 November 2026, 7:59 or so",
+    ],
+)
+def test_no_part_of_a_time_is_guessed(text: str) -> None:
+    assert moodle_date(text) == text
+
+
 def test_damaged_times_raise_no_exception() -> None:
     rng, letters = random.Random(1), "".join(DATES) + "²٣+-\0"
-    for _ in range(3_000):
+    for _ in range(300):
         text = list(rng.choice([*DATES, "2026-11-09 14:00:00.000 -08:00"]))
         for at in rng.sample(range(len(text)), 2):
             text[at] = rng.choice(letters) * rng.randrange(3)

@@ -7,6 +7,7 @@ import unicodedata
 import zipfile
 from pathlib import Path
 
+import openpyxl
 import pytest
 
 from autograder.course.lms.roster import people_in, read_roster
@@ -35,7 +36,6 @@ def test_rosters_are_read_in_common_formats(form: str) -> None:
         rows = [row[:5] for row in csv.reader(table)]
     file = Path("roster.xlsx" if form == "xlsx" else "roster.csv")
     if form == "xlsx":
-        openpyxl = pytest.importorskip("openpyxl")
         book = openpyxl.Workbook()
         for row in rows:
             book.active.append([int(cell) if cell.isdecimal() else cell for cell in row])
@@ -147,28 +147,25 @@ def test_a_former_student_is_not_matched_to_a_namesake() -> None:
     assert len(files("mfernan2")) == 2
 
 
-LANGUAGES = {  # the labels for a surname, a first name, a login and a student number; Excel's encoding
-    "German": ("Name;Vorname;Benutzername;Matrikelnr.", "Müller;Jörg", "cp1252"),
-    "French": ("Nom;Prénom;Nom d\u2019utilisateur;N° étudiant", "Lefèvre;Zoé", "cp1252"),
-    "French on a Mac": ("Nom;Prénom;Identifiant;Numéro étudiant", "Lefèvre;Zoé", "mac-roman"),
-    "Spanish": ("Apellido(s);Nombre;Usuario;Matrícula", "Muñoz Gil;José", "cp1252"),
-    "Portuguese": ("Sobrenome;Nome;Nome de usuário;Matrícula", "Gonçalves;João", "cp1252"),
-    "Italian": ("Cognome;Nome;Nome utente;Matricola", "Rossi;Niccolò", "cp1252"),
-    "Dutch": ("Achternaam;Voornaam;Gebruikersnaam;Studentnummer", "de Vries;Daniël", "cp1252"),
-    "Russian": ("Фамилия;Имя;Логин;Индивидуальный номер", "Иванова;Юлия", "cp1251"),
-    "Chinese": ("姓;名;用户名;学号", "王;小明", "gbk"),
-    "Traditional Chinese": ("姓氏;名字;帳號;學號", "陳;大文", "cp950"),
-    "Japanese": ("姓;名;ユーザ名;学籍番号", "山田;太郎", "cp932"),
-    "Korean": ("성;이름;아이디;학번", "김;민수", "cp949"),
+LANGUAGES = {  # the labels for a surname, a first name, a login and a student number
+    "German": ("Name;Vorname;Benutzername;Matrikelnr.", "Müller;Jörg"),
+    "French": ("Nom;Prénom;Nom d\u2019utilisateur;N° étudiant", "Lefèvre;Zoé"),
+    "French, other labels": ("Nom;Prénom;Identifiant;Numéro étudiant", "Lefèvre;Zoé"),
+    "Spanish": ("Apellido(s);Nombre;Usuario;Matrícula", "Muñoz Gil;José"),
+    "Portuguese": ("Sobrenome;Nome;Nome de usuário;Matrícula", "Gonçalves;João"),
+    "Italian": ("Cognome;Nome;Nome utente;Matricola", "Rossi;Niccolò"),
+    "Dutch": ("Achternaam;Voornaam;Gebruikersnaam;Studentnummer", "de Vries;Daniël"),
+    "Russian": ("Фамилия;Имя;Логин;Индивидуальный номер", "Иванова;Юлия"),
+    "Chinese": ("姓;名;用户名;学号", "王;小明"),
+    "Traditional Chinese": ("姓氏;名字;帳號;學號", "陳;大文"),
+    "Japanese": ("姓;名;ユーザ名;学籍番号", "山田;太郎"),
+    "Korean": ("성;이름;아이디;학번", "김;민수"),
 }
 
 
-@pytest.mark.parametrize("unicode", [True, False], ids=["utf-8", "code page"])
-@pytest.mark.parametrize(("labels", "name", "encoding"), LANGUAGES.values(), ids=LANGUAGES)
-def test_labels_are_read_in_other_languages(
-    labels: str, name: str, encoding: str, unicode: bool
-) -> None:
-    Path("roster.csv").write_text(f"{labels}\n{name};u1;700101\n", "utf-8" if unicode else encoding)
+@pytest.mark.parametrize(("labels", "name"), LANGUAGES.values(), ids=LANGUAGES)
+def test_labels_are_read_in_other_languages(labels: str, name: str) -> None:
+    Path("roster.csv").write_text(f"{labels}\n{name};u1;700101\n", "utf-8")
     (person,), _ = read_roster(Path("roster.csv"))
     assert person.ids == {"login": "u1", "sid": "700101"}
     last, first = name.split(";")

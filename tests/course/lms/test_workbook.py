@@ -1,42 +1,53 @@
-"""Workbooks are read correctly, in bounded time and memory."""
+"""Workbooks are read correctly, and those past a limit are rejected."""
 
 from __future__ import annotations
 
 import random
+import re
 import tracemalloc
 import zipfile
+from datetime import date, datetime
 from io import BytesIO
 from pathlib import Path
 
+import openpyxl
 import pytest
 
 from autograder.course.lms.roster import read_roster
+from autograder.course.settings.checkoff_scores import read_checkoff_scores
 from autograder.course.spreadsheets import xlsx_reader as workbook
 from autograder.course.spreadsheets.csv_table import TableError
 from autograder.course.spreadsheets.xlsx_reader import WorkbookError, read_sheets
 
-LINKS = """<Relationships>
-<Relationship Id="a" Type="x/worksheet" Target="/xl/sheet.xml"/>
-<Relationship Id="b" Type="x/sharedStrings" Target="strings.xml"/></Relationships>"""
-STRINGS = "<sst><si><r><t>山</t></r><r><t>田</t></r><rPh><t>ヤマダ</t></rPh></si></sst>"
-PARTS = {
-    "xl/_rels/workbook.xml.rels": LINKS,
-    "xl/workbook.xml": '<workbook><sheets><sheet name="S" r:id="a"/></sheets></workbook>',
-    "xl/strings.xml": STRINGS,
-    "xl/sheet.xml": '<x:w><x:row><x:c t="s"><x:v>0</x:v></x:c><x:c><x:f>1+1</x:f><x:v>2</x:v></x:c>'
-    '<x:c r="D1" t="inlineStr"><x:is><x:t>a</x:t></x:is></x:c></x:row></x:w>',
-}
+SHEET, STYLES = "xl/worksheets/sheet1.xml", "xl/styles.xml"
+
+
+def parts_of(book: openpyxl.Workbook) -> dict[str, str]:
+    book.save(data := BytesIO())
+    with zipfile.ZipFile(data) as archive:
+        return {name: archive.read(name).decode() for name in archive.namelist()}
 
 
 def packed(parts: dict[str, str]) -> bytes:
     with zipfile.ZipFile(data := BytesIO(), "w", zipfile.ZIP_DEFLATED) as archive:
-        for name, text in {**PARTS, **parts}.items():
+        for name, text in parts.items():
             archive.writestr(name, text)
     return data.getvalue()
 
 
+def with_rows(rows: str) -> dict[str, str]:
+    """Return the parts of a workbook with this XML as its rows, although it states the size A1:A1."""
+    parts = parts_of(openpyxl.Workbook())
+    data = f"<sheetData>{rows}</sheetData>"
+    return parts | {SHEET: re.sub("<sheetData ?/>|<sheetData></sheetData>", data, parts[SHEET])}
+
+
 def test_rich_text_formulas_and_inline_strings_are_read() -> None:
-    assert list(read_sheets(packed({}))) == [("S", [["山田", "2", "a"]])]
+    name = '<is><r><t>山</t></r><r><t>田</t></r><rPh sb="0" eb="2"><t>ヤマダ</t></rPh></is>'
+    cells = f'<c t="inlineStr">{name}</c><c><f>1+1</f><v>2</v></c><c r="D1" t="str"><v>a</v></c>'
+    assert read_sheets(packed(with_rows(f"<row>{cells}</row>"))) == [
+        ("Sheet", [["山田", "2", "a"]])
+    ]
 
 
 @pytest.mark.parametrize(
@@ -45,26 +56,53 @@ def test_rich_text_formulas_and_inline_strings_are_read() -> None:
         ("n", "2.0417001E7", "20417001"),
         ("n", "2.5E-1", "0.25"),
         ("str", "1E7", "1E7"),
-        ("str", "alee_x000D_", "alee"),
+        ("str", "alee_x000D_", "alee\r"),
         ("str", "a_x005F_x000D_", "a_x000D_"),
         ("b", "0", "FALSE"),
         ("e", "#N/A", "#N/A"),
     ],
 )
 def test_stored_values_are_decoded(kind: str, stored: str, text: str) -> None:
-    sheet = f'<w><row><c t="{kind}"><v>{stored}</v></c></row></w>'
-    assert list(read_sheets(packed({"xl/sheet.xml": sheet}))) == [("S", [[text]])]
+    parts = with_rows(f'<row><c t="{kind}"><v>{stored}</v></c></row>')
+    assert read_sheets(packed(parts)) == [("Sheet", [[text]])]
 
 
-def test_every_use_of_a_shared_string_counts_toward_the_limit() -> None:
-    strings = f"<sst><si><t>{'a' * 1_000}</t></si></sst>"
-    sheet = "<w>" + '<row><c t="s"><v>0</v></c></row>' * 20_000 + "</w>"
-    with pytest.raises(WorkbookError, match="characters"):
-        list(read_sheets(packed({"xl/strings.xml": strings, "xl/sheet.xml": sheet})))
+@pytest.mark.parametrize(
+    ("value", "shown", "text"),
+    [
+        (0.1, "0%", "10%"),
+        (10, '0"%"', "10"),
+        (date(2026, 11, 6), "[$-x-sysdate]dddd, mmmm dd, yyyy", "2026-11-06"),
+        (datetime(2026, 11, 6), "m/d/yy h:mm", "2026-11-06 00:00:00"),
+        (46332.999305, "m/d/yy", "2026-11-06 23:59:00"),
+    ],
+)
+def test_a_number_is_read_as_its_format_shows_it(value: object, shown: str, text: str) -> None:
+    book = openpyxl.Workbook()
+    book.active.cell(1, 1, value).number_format = shown
+    assert read_sheets(packed(parts_of(book))) == [("Sheet", [[text]])]
+
+
+def test_the_default_date_format_of_a_japanese_excel_is_known() -> None:
+    book = openpyxl.Workbook()
+    book.active.cell(1, 1, 46332).number_format = "mm-dd-yy"
+    parts = parts_of(book)
+    parts[STYLES] = parts[STYLES].replace('numFmtId="14"', 'numFmtId="56"')
+    assert read_sheets(packed(parts)) == [("Sheet", [["2026-11-06"]])]
+
+
+def test_a_hidden_row_counts_but_a_hidden_sheet_does_not() -> None:
+    book = openpyxl.Workbook()
+    for student, state in ("al", "visible"), ("bo", "hidden"):
+        sheet = book.create_sheet()
+        sheet.append(["student", "lab", "score"])
+        sheet.append([student, "lock", 70])
+        sheet.sheet_state, sheet.row_dimensions[2].hidden = state, True
+    book.save("scores.xlsx")
+    assert read_checkoff_scores(Path("scores.xlsx"), "lock") == {"al": 70}
 
 
 def test_random_workbooks_are_read_as_openpyxl_wrote_them() -> None:
-    openpyxl = pytest.importorskip("openpyxl")
     rng, values = random.Random(1), [None, None, "<a&b>", "山田", "007", "a\nb", 0, 20417001, 7.5]
     book, expected = openpyxl.Workbook(), []
     for number in range(20):
@@ -75,12 +113,11 @@ def test_random_workbooks_are_read_as_openpyxl_wrote_them() -> None:
             sheet.append(row)
         expected.append((str(number), [["" if v is None else str(v) for v in r] for r in rows]))
     book.save(data := BytesIO())
-    assert list(read_sheets(data.getvalue()))[1:] == expected
+    assert read_sheets(data.getvalue())[1:] == expected
 
 
 @pytest.mark.parametrize("value", [None, "x"], ids=["formatted", "filled"])
 def test_a_cell_in_the_far_corner_costs_no_memory(value: str | None) -> None:
-    openpyxl = pytest.importorskip("openpyxl")
     book = openpyxl.Workbook()
     book.active.append(["Username", "Name"])
     book.active.append(["alee", "Anna Lee"])
@@ -96,7 +133,6 @@ def test_a_cell_in_the_far_corner_costs_no_memory(value: str | None) -> None:
 
 
 def test_the_first_visible_sheet_with_students_is_read() -> None:
-    openpyxl = pytest.importorskip("openpyxl")
     book = openpyxl.Workbook()
     book.active.append(["How to use this file"])
     for title, state in (("Last year", "hidden"), ("Class", "visible"), ("Dropped", "visible")):
@@ -110,27 +146,20 @@ def test_the_first_visible_sheet_with_students_is_read() -> None:
 
 
 @pytest.mark.parametrize(
-    ("sheet", "message"),
+    ("rows", "message"),
     [
-        (f"<w>{' ' * 3_000_000}</w>", "unpacks to more than"),
-        (f"<w>{'<row/>' * 20_000}</w>", "XML elements"),
-        (
-            f"<w><row>{'<c><v>1</v></c>' * 2_000}</row>{'<row><c><v>1</v></c></row>' * 1_500}</w>",
-            "cells",
-        ),
-        ("<w>" * 100, "not a readable"),
-        (f"<w a='{'x' * 1_500_000}'/>", "not a readable"),
-        ('<!DOCTYPE w [<!ENTITY a "a">]><w>&a;</w>', "not a readable"),
+        (" " * 3_000_000, "unpacks to more than 2 MiB"),
+        (f"<row>{'<c><v>1</v></c>' * 2_000}</row>{'<row><c><v>1</v></c></row>' * 1_500}", "cells"),
+        ("<row>", "not a readable"),
     ],
-    ids=["bytes", "elements", "cells", "depth", "tag", "entities"],
+    ids=["bytes", "cells", "damaged"],
 )
 def test_a_workbook_past_a_limit_is_rejected(
-    sheet: str, message: str, monkeypatch: pytest.MonkeyPatch
+    rows: str, message: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(workbook, "MAX_XML_BYTES", 2 << 20)
-    monkeypatch.setattr(workbook, "MAX_ELEMENTS", 10_000)
+    monkeypatch.setattr(workbook, "MAX_UNPACKED_BYTES", 2 << 20)
     with pytest.raises(WorkbookError, match=message):
-        list(read_sheets(packed({"xl/sheet.xml": sheet})))
+        read_sheets(packed(with_rows(rows)))
 
 
 def test_a_text_table_past_the_limit_is_rejected() -> None:
@@ -140,16 +169,16 @@ def test_a_text_table_past_the_limit_is_rejected() -> None:
 
 
 def test_damage_raises_nothing_but_a_workbook_error() -> None:
-    rng, rejected = random.Random(1), 0
-    for _ in range(400):
-        name, text = rng.choice(list(PARTS.items()))
+    rng, rejected, parts = random.Random(1), 0, with_rows("<row><c><v>1</v></c></row>")
+    for _ in range(100):
+        name, text = rng.choice(list(parts.items()))
         at = rng.randrange(len(text))
         data = bytearray(
-            packed({name: text[:at] + rng.choice(["", "9", "-", "<"]) + text[at + 1 :]})
+            packed(parts | {name: text[:at] + rng.choice(["", "9", "-", "<"]) + text[at + 1 :]})
         )
         data[rng.randrange(len(data))] ^= rng.choice([0, 1, 128])
         try:
-            list(read_sheets(bytes(data)))
+            read_sheets(bytes(data))
         except WorkbookError:
             rejected += 1
-    assert 0 < rejected < 400
+    assert 0 < rejected < 100

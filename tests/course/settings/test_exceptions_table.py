@@ -3,7 +3,7 @@
 import random
 import tomllib
 from contextlib import suppress
-from datetime import UTC, date, datetime
+from datetime import UTC, date, datetime, timedelta
 
 import pytest
 
@@ -55,6 +55,11 @@ def test_workbook_dates_on_every_sheet(tmp_path, options):
     sheet["E2"], sheet["E2"].number_format = 0.05, "0%"
     book.save(tmp_path / "table")
     with pytest.raises(SettingsError, match="not '5%'"):
+        read(tmp_path)
+    sheet["C2"], sheet["E2"] = timedelta(hours=48), None
+    sheet["C2"].number_format = "[h]:mm"
+    book.save(tmp_path / "table")
+    with pytest.raises(SettingsError, match="48 hours"):
         read(tmp_path)
 
 

@@ -9,8 +9,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from autograder.base.catalog import GIVEN, LABS
+from autograder.base.text_files import declares_encoding
 from autograder.course.submission_files import Submission, collect, write
-from autograder.grading.source_text import declares_encoding, normalize
+from autograder.grading.source_text import normalize
 from autograder.grading.validation import find_problems
 from tests.course.submission_files.helpers import (
     CLERK,

@@ -6,6 +6,7 @@ import re
 import shutil
 from pathlib import Path
 
+import openpyxl
 import pytest
 
 from tests.course.grades.evidence.steps import (
@@ -54,7 +55,7 @@ def edit(name="alee", **cells):
 
 
 def edit_workbook():
-    book = pytest.importorskip("openpyxl").load_workbook(WORKBOOK)
+    book = openpyxl.load_workbook(WORKBOOK)
     book.active["B2"] = 85
     book.save(WORKBOOK)
 
@@ -174,7 +175,7 @@ SAVED = {
     "filtered": lambda: save(read()[1:]),
     "date": lambda: edit(final_points="12. Mai"),
     "numeric date": lambda: edit(final_points="12.05.2027"),
-    "workbook": lambda: pytest.importorskip("openpyxl").load_workbook(WORKBOOK).save(WORKBOOK),
+    "workbook": lambda: openpyxl.load_workbook(WORKBOOK).save(WORKBOOK),
 }
 
 
