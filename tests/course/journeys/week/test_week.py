@@ -78,7 +78,7 @@ def test_directories_need_only_the_late_time(
 ) -> None:
     download("directories", tmp_path)
     reuse_verdicts(canvas, tmp_path)
-    results = follow("instructors_platforms", tmp_path, pytestconfig, "Directories")
+    results = follow("instructors_platforms", tmp_path, pytestconfig, "Files")
     assert column(tmp_path / "roster.csv", "Username", "Lock") == GRADES
     assert [each.returncode for each in results if each.returncode] == [1]
     assert column(tmp_path / "exceptions.csv", "student", "submitted_at").keys() == {"dwu"}
