@@ -3,8 +3,10 @@
 import shutil
 import subprocess
 import sys
+from importlib.util import find_spec
 from pathlib import Path
 
+import msgspec
 import pytest
 
 from autograder.base.catalog import REPOSITORY
@@ -19,8 +21,9 @@ print(run_test(suite_of("exactly_once")["test_memory_of_many_operations"], "root
 @pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="only glibc returns its free heap on request")
 def test_the_heap_that_compiling_has_freed_hides_no_leak(tmp_path: Path) -> None:
-    for name in ("autograder", "labs"):
-        shutil.copytree(REPOSITORY / name, tmp_path / name, ignore=shutil.ignore_patterns("*.pyc"))
+    for package in (REPOSITORY / "autograder", REPOSITORY / "labs", Path(msgspec.__file__).parent):
+        shutil.copytree(package, tmp_path / package.name, ignore=shutil.ignore_patterns("*.pyc"))
+    shutil.copy(find_spec("typing_extensions").origin, tmp_path)  # the largest that nodes import
     apply(read(HERE / "exactly_once/numbers_without_gaps.toml"), SOLUTIONS, tmp_path / "root")
     command = [sys.executable, "-B", "-c", RUN]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=True)
