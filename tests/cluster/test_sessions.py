@@ -13,6 +13,7 @@ from autograder.base.verdict import Verdict
 from autograder.checkers.history import Operation
 from autograder.cluster import Cluster
 from autograder.cluster.errors import SessionLost
+from autograder.cluster.runner.deadlines import within
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.trace import Message
 from labs.node import PreconditionFailed, RPCError
@@ -392,3 +393,15 @@ def test_memory_grows_with_the_number_of_sessions(nodes: Runner) -> None:
         assert cluster.memory(many) - before > 20_000 * 50
 
     passes(nodes, body)
+
+
+@pytest.mark.parametrize(("host", "clock"), HOSTS)
+def test_an_exception_in_a_silent_node_is_reported_on_every_host(tmp_path, host, clock) -> None:
+    source = "from labs.node import Node\nclass Broken(Node):\n    async def divide(self):\n        1 / 0\n"
+
+    async def body(cluster: Cluster) -> None:
+        node = await cluster.start("lab/broken.py:Broken")
+        await within(5, cluster.ask(node, "divide"), "divide returns")
+
+    outcome = run_on(write_root(tmp_path, {"lab/broken.py": source}), body, host=host, clock=clock)
+    assert "lab/broken.py:4: ZeroDivisionError" in outcome.seen

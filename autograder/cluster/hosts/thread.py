@@ -25,7 +25,7 @@ from autograder.cluster.hosts.base import ExitStatus, NodeHandle, ReportHandler
 from labs.node import messages
 from labs.node.disk import DiskAnswer, DiskOperation, Perform
 from labs.node.hosts import load, node_logging
-from labs.node.hosts.control import Ended, Report, Response, Resume, Start, Waits
+from labs.node.hosts.control import Ended, Note, Report, Response, Resume, Start, Waits
 from labs.node.hosts.process import Process, build
 from labs.node.hosts.tcp import Address, Connections, listen
 from labs.node.node import Node
@@ -118,8 +118,8 @@ class ThreadProcess(Process):
     def perform(self, operation: DiskOperation) -> DiskAnswer:
         return self._perform_now(operation)
 
-    def note(self, kind: str, text: str, traceback: str = "") -> None:
-        super().note(kind, text, traceback)
+    def add_note(self, note: Note) -> None:
+        super().add_note(note)
         self.flush()
 
     def respond(self, response: Response) -> None:

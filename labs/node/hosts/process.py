@@ -125,8 +125,12 @@ class Process:
                 call(self.sessions.invoke, invocation)
 
     def note(self, kind: str, text: str, traceback: str = "") -> None:
-        """Buffer a log entry for the next report."""
-        self.notes.append(Note(self.now(), kind, text, traceback))
+        """Log a line of output, a warning or a fault."""
+        self.add_note(Note(self.now(), kind, text, traceback))
+
+    def add_note(self, note: Note) -> None:
+        """Buffer a finished log entry. A host in real time sends it at once."""
+        self.notes.append(note)
 
     def report(self, problem: BaseException) -> None:
         """Log an exception: `RPCError` and `SystemExit` as warnings, and any other as a fault."""
@@ -137,7 +141,7 @@ class Process:
             self.advise(text, traceback)
         else:
             chain = describe_chain(problem, self.roots)
-            self.notes.append(Note(self.now(), "fault", text, traceback, chain))
+            self.add_note(Note(self.now(), "fault", text, traceback, chain))
         if isinstance(problem, RPCError) and traceback:  # it has escaped from the program's code
             self._record_end(problem)
 

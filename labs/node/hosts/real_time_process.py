@@ -10,7 +10,7 @@ from collections.abc import Callable
 from types import FrameType
 
 from labs.node.hosts import control
-from labs.node.hosts.control import Channel, Response, Resume, Start
+from labs.node.hosts.control import Channel, Note, Response, Resume, Start
 from labs.node.hosts.process import Process
 from labs.node.node import Node
 
@@ -38,8 +38,8 @@ class WallProcess(Process):
         self.buffer_message(line)
         self.flush()
 
-    def note(self, kind: str, text: str, traceback: str = "") -> None:
-        super().note(kind, text, traceback)
+    def add_note(self, note: Note) -> None:
+        super().add_note(note)
         self.flush()
 
     def respond(self, response: Response) -> None:
