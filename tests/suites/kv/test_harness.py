@@ -1,8 +1,7 @@
-"""Tests of the failure messages of the `kv`, `lock` and `lease` harnesses."""
+"""Tests of the failure messages of the `kv` harness."""
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
 import pytest
@@ -11,11 +10,9 @@ from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.variants import Test
 from autograder.suites.kv.harness import store as kv
-from autograder.suites.lease.harness import holders as lease
-from autograder.suites.lock import harness
 from autograder.suites.support.clerks.versioned_clerk import Result
 from autograder.suites.support.stores.fake_store import FakeStore
-from autograder.testing import First, is_reply, is_request, within
+from autograder.testing import First, is_reply, is_request
 from tests.helpers import run_on, write_root
 
 PROBE = """
@@ -54,47 +51,11 @@ class KVServer(Node):
     async def get(self, request: Get) -> GetOk:
         return GetOk("", 1)
 """
-LOCK = """
-import asyncio
-from kv.messages import Maybe
-
-class Lock:
-    def __init__(self, clerk, name):
-        self.name = name
-
-    async def acquire(self):
-        if self.name == "never":
-            await asyncio.get_running_loop().create_future()
-        if self.name == "maybe":
-            raise Maybe("who knows")
-
-    async def release(self):
-        pass
-"""
-LEASE = """
-class Lease:
-    def __init__(self, clerk, name, seconds):
-        pass
-
-    async def acquire(self):
-        return 7
-
-    async def release(self):
-        pass
-"""
 
 
 @pytest.fixture
 def root(tmp_path: Path) -> Path:
-    return write_root(
-        tmp_path,
-        {
-            "kv/clerk.py": PROBE,
-            "kv/server.py": SERVER,
-            "lock/lock.py": LOCK,
-            "lease/lease.py": LEASE,
-        },
-    )
+    return write_root(tmp_path, {"kv/clerk.py": PROBE, "kv/server.py": SERVER})
 
 
 def failure_of(root: Path, test: Test) -> str:
@@ -134,57 +95,6 @@ def test_wrong_put_outcome_is_reported_with_the_expected_ones(root: Path) -> Non
         f"c1's put('x', 'a', 1) raised Maybe; {expected}",
         "For c1's put('x', 'a', 1), the clerk sent no Put. The put then raised Maybe.",
     ]
-
-
-def test_second_holder_of_a_lock_is_reported(root: Path) -> None:
-    async def test(cluster: Cluster) -> None:
-        sections = await harness.start(cluster, FakeStore(cluster), clients=2)
-        for client in sections.clients:
-            await sections.enter(client, "a")
-            await asyncio.sleep(1)
-
-    assert "c2 acquired the lock 'a' at 1.0" in failure_of(root, test)
-
-
-def test_timeout_lists_waiters_and_holders(root: Path) -> None:
-    async def test(cluster: Cluster) -> None:
-        sections = await harness.start(cluster, FakeStore(cluster), clients=2)
-        one, two = sections.clients
-        await sections.enter(one, "a")
-        await within(1, sections.enter(two, "never"), sections.describe_waiters)
-
-    expected = (
-        "all clients acquire the lock and finish. Still waiting: c2 for 'never'; c1 holds 'a'"
-    )
-    assert f"timed out after 1 s; expected: {expected}\n" in failure_of(root, test)
-
-
-def test_free_lock_that_is_not_acquired_is_reported_as_a_timeout(root: Path) -> None:
-    async def test(cluster: Cluster) -> None:
-        sections = await harness.start(cluster, FakeStore(cluster))
-        await sections.must_enter(sections.clients[0], "never")
-
-    expected = "timed out after 5 s; expected: c1 acquires the lock 'never', which no client holds"
-    assert f"{expected}\n" in failure_of(root, test)
-
-
-def test_maybe_that_escapes_from_acquire_is_reported(root: Path) -> None:
-    async def test(cluster: Cluster) -> None:
-        sections = await harness.start(cluster, FakeStore(cluster))
-        await sections.enter(sections.clients[0], "maybe")
-
-    assert "c1's acquire of the lock 'maybe' raised Maybe (who knows)" in failure_of(root, test)
-
-
-def test_repeated_token_is_reported(root: Path) -> None:
-    async def test(cluster: Cluster) -> None:
-        holders = await lease.start(cluster, FakeStore(cluster), clients=2)
-        one, two = holders.clients
-        await holders.acquire(one, "a")
-        await holders.release(one, "a")
-        await holders.acquire(two, "a")
-
-    assert "c2 received token 7 at 0.000 s, after c1 had received token 7" in failure_of(root, test)
 
 
 def test_first_affects_only_the_first_messages(root: Path) -> None:
