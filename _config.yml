@@ -73,7 +73,7 @@ sphinx:
       - ["py:.*", '(_?asyncio|collections\.abc|pathlib|random|typing)\..+']
       - ["py:.*", '(.+\.)?[A-Z]\w*[a-z]T']
       # Internal types, which some signatures mention, have no entry either.
-      - ["py:class", '(autograder\.(cluster|maelstrom|suites|verdict)|autograder\.checkers\.\w+|labs\.node\.hosts|msgspec)\..+|(autograder\.failure\.)?(Parts|Traceback)|FastPath|State|Exploration|Scenario']
+      - ["py:class", '(autograder\.(base\.verdict|cluster|maelstrom|suites)|autograder\.checkers\.\w+|labs\.node\.hosts|msgspec)\..+|(autograder\.base\.failure\.)?(Parts|Traceback)|FastPath|State|Exploration|Scenario']
     copybutton_prompt_text: "$ " # in a block with prompts, copy the commands without their output
     numfig: false # no text refers to a caption by its number
     html_math_renderer: mathml
