@@ -1,9 +1,9 @@
 """The suite of two-phase commit: the participant, the coordinator, the clerk and the whole store.
 
-`scripted_coordinator.py` and `scripted_peers.py` test one of the student's programs alone, and
-`deployment.py` runs them together. `ledger.py` follows each transaction through the trace, for the
-checks in `monitor.py` and `participant_monitor.py`, and for `diagram.py`. `crash_points.py` and
-`backlog.py` cross the coordinator's failures with the states of its transactions.
+`harness/scripted_coordinator.py` and `harness/scripted_peers.py` test one of the student's programs alone,
+and `harness/deployment.py` runs them together. `checks/ledger.py` follows each transaction through the
+trace, for the two monitors beside it and for the diagram. `scenarios/crash_points.py` and
+`scenarios/backlog.py` cross the coordinator's failures with the states of its transactions.
 
 The participant's monitor also watches scripted tests. The lab's keys never move, because migration
 would require a solved `shards` lab.

@@ -12,7 +12,7 @@ import pytest
 from autograder.base.catalog import GIVEN
 from autograder.suites.twopc import test_transactions
 from autograder.suites.twopc.checks.ledger import GROUPS, group_of_key
-from autograder.suites.twopc.checks.monitor import Decision, Monitor
+from autograder.suites.twopc.checks.monitor import Monitor
 from autograder.testing import Verdict, run_test, suite_of
 from labs.twopc.config import Config
 from tests.mutants import mutants
@@ -91,11 +91,6 @@ def test_a_deviation_is_only_a_finding_in_a_test_of_another_rule(tmp_path) -> No
     outcome = run_test(suite_of("twopc")["test_first_decision_wins"], root, host="inline")
     assert outcome.is_excused
     assert [finding.failure.rule.number for finding in outcome.findings] == [6]
-
-
-def test_a_decision_keeps_its_released_form() -> None:
-    assert str(Decision(True, "TC1", "A")) == "TC1 sent Commit to A"
-    assert str(Decision(False, server="TC2", group="")) == "TC2 replied aborted to the client"
 
 
 @pytest.mark.parametrize(

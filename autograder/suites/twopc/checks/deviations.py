@@ -20,7 +20,7 @@ from autograder.cluster.runner.audits import audit
 from autograder.cluster.runner.final_checks import heal
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.support.operations.endpoints import attach_client
-from autograder.suites.twopc.checks.ledger import DECISIONS, Body, Transaction
+from autograder.suites.twopc.checks.ledger import DECISIONS, Transaction, TransactionBody
 from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT, Monitor
 from autograder.suites.twopc.harness.group import SteeredGroup
 from autograder.suites.twopc.harness.nodes import lose
@@ -112,7 +112,7 @@ class Deviations:
             checks = {f"{letter}-{name}": 0 for letter in reads}
             if is_stale:
                 checks[f"b-{name}"] = 1
-            body = Body(name, 1, checks, {f"{letter}-{name}": "1" for letter in writes})
+            body = TransactionBody(name, 1, checks, {f"{letter}-{name}": "1" for letter in writes})
             transactions.append(self._monitor.ledger.find(body))
             if is_stale:
                 self._refuse(transactions[-1])

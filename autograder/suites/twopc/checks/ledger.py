@@ -20,7 +20,7 @@ DECISIONS = "commit", "abort"
 REQUESTS = "transact", "prepare", *DECISIONS
 
 
-class Body(msgspec.Struct):
+class TransactionBody(msgspec.Struct):
     """The fields of all messages in `twopc/messages.py` that the monitors read."""
 
     client: str = ""
@@ -33,18 +33,18 @@ class Body(msgspec.Struct):
 
 
 class _Envelope(msgspec.Struct):
-    body: Body
+    body: TransactionBody
 
 
 _decode = msgspec.json.Decoder(_Envelope).decode
 
 
-def body_of(message: Message) -> Body:
+def body_of(message: Message) -> TransactionBody:
     """Return a message's fields. A malformed message has only the defaults."""
     try:
         return _decode(message.line).body
     except DECODE_ERRORS:
-        return Body()
+        return TransactionBody()
 
 
 def group_of_server(server: str) -> str:
@@ -62,7 +62,7 @@ def list_keys(keys: Iterable[str]) -> str:
     return " and ".join(map(short, keys)) or "no keys"
 
 
-def list_accesses(transaction: Transaction | Body, group: str = "") -> str:
+def list_accesses(transaction: Transaction | TransactionBody, group: str = "") -> str:
     """Describe the keys of one group or of all: `reads version 2 of 'alice', and writes 'bob'`."""
 
     def is_listed(key: str) -> bool:
@@ -86,9 +86,12 @@ class Transaction:
         asked: The time in microseconds of the first `Prepare` to each group.
         votes: The first vote that each group has sent.
         yes_received: The groups whose yes vote has reached a server of the coordinator.
+        refused_at: The time in microseconds at which a no vote last reached such a server.
         last_sent: The time in microseconds of the latest `Commit` or `Abort` to each group.
         informed: The groups that a `Commit` or `Abort` has reached.
         acknowledged: The groups whose acknowledgment has reached a server of the coordinator.
+        is_interrupted: Whether the coordinator has lost its leader since the `Transact`. The monitor
+            sets it.
     """
 
     name: str
@@ -99,9 +102,11 @@ class Transaction:
     asked: dict[str, int] = field(default_factory=dict)
     votes: dict[str, bool] = field(default_factory=dict)
     yes_received: set[str] = field(default_factory=set)
+    refused_at: int | None = None
     last_sent: dict[str, int] = field(default_factory=dict)
     informed: set[str] = field(default_factory=set)
     acknowledged: set[str] = field(default_factory=set)
+    is_interrupted: bool = False
 
     def __str__(self) -> str:
         return self.name
@@ -133,7 +138,7 @@ class Sighting(NamedTuple):
 
     transaction: Transaction
     group: str
-    body: Body
+    body: TransactionBody
 
 
 class Ledger:
@@ -141,11 +146,17 @@ class Ledger:
 
     Args:
         glossary: The trace's glossary, which gets the client and number behind each name.
+
+    Attributes:
+        sent_by_leader: Each transaction and group to which the coordinator's latest leader has sent a
+            decision since its election.
     """
 
     def __init__(self, glossary: dict[str, str] | None = None) -> None:
         self._glossary = {} if glossary is None else glossary
         self.transactions: dict[tuple[str, int], Transaction] = {}
+        self.sent_by_leader: set[tuple[Transaction, str]] = set()
+        self._leader = ""
         self._names: set[int] = set()
         self._next_name = 1
         self._requests: dict[tuple[str, int | None], Sighting] = {}  # by sender and message ID
@@ -158,11 +169,16 @@ class Ledger:
     def observe(self, event: Event) -> Sighting | None:
         """Record an event, and return its transaction if it has one."""
         if (message := event.message) is None:
+            if event.notifies("leading") and group_of_server(event.node) == COORDINATOR:
+                self._leader, self.sent_by_leader = event.node, set()
             return None
         if event.kind == "send" and (new := self._identify(message)):
             self._sightings[message.number] = new
-        if (sighting := self.about(message)) is None:
-            return None
+        if sighting := self.about(message):
+            self._advance(event, message, sighting)
+        return sighting
+
+    def _advance(self, event: Event, message: Message, sighting: Sighting) -> None:
         transaction, group, body = sighting
         match event.kind, message.type:
             case "send", "prepare":
@@ -171,13 +187,16 @@ class Ledger:
                 transaction.votes.setdefault(group, body.yes)
             case "send", "commit" | "abort":
                 transaction.last_sent[group] = event.now
+                if message.src == self._leader:
+                    self.sent_by_leader.add((transaction, group))
             case "deliver", "commit" | "abort":
                 transaction.informed.add(group)
             case "deliver", "prepare_ok" if body.yes:
                 transaction.yes_received.add(group)
+            case "deliver", "prepare_ok":
+                transaction.refused_at = event.now
             case "deliver", "commit_ok" | "abort_ok":
                 transaction.acknowledged.add(group)
-        return sighting
 
     def _identify(self, message: Message) -> Sighting | None:
         if message.in_reply_to is not None:
@@ -208,7 +227,7 @@ class Ledger:
                 f"transaction {transaction.number} of client {short(transaction.client)}"
             )
 
-    def find(self, body: Body, operation: int | None = None) -> Transaction:
+    def find(self, body: TransactionBody, operation: int | None = None) -> Transaction:
         """Return the transaction with the ID in `body`, and add it if it is new.
 
         `operation` is its position in the history, if that is known.

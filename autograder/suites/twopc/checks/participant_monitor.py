@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping
-from dataclasses import replace
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from autograder.checkers.history import short
@@ -14,21 +13,18 @@ from autograder.suites.support.groups.simulated_group import SimulatedGroup
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.checks.ledger import (
     DECISIONS,
-    Body,
     Ledger,
     Transaction,
+    TransactionBody,
     body_of,
-    focus,
     list_accesses,
 )
-from autograder.suites.twopc.explanations.exchanges import at_participant
-from autograder.suites.twopc.harness.nodes import suspect
-from autograder.testkit import Cluster, Event, Message, Requirement, Violation
+from autograder.suites.twopc.explanations.participant_blame import ParticipantBlame
+from autograder.testkit import Cluster, Event, Message, Violation
 from labs.node import TransactionConflict
 
 _REQUESTS = "get", "prepare", *DECISIONS
 _MAX_REFUSALS = 20  # of an unlocked key in a row, because a few gets may race with the decision
-_ACROSS_FAULTS = " This holds across restarts, snapshots and changes of leader too (rule 5)."
 
 
 class _Arrival(NamedTuple):
@@ -40,7 +36,9 @@ class _Arrival(NamedTuple):
     prepared: tuple[Transaction, ...]
 
 
-def find_conflict(share: Body | Transaction, held: Mapping[Transaction, Body | Transaction]) -> str:
+def find_conflict(
+    share: TransactionBody | Transaction, held: Mapping[Transaction, TransactionBody | Transaction]
+) -> str:
     """Return a clause that names a lock in `held` that excludes `share`, or "" if there is none."""
     for holder, locks in held.items():
         for key in (*share.checks, *share.writes):
@@ -58,78 +56,23 @@ class ParticipantMonitor:
     that no order of the concurrent requests allows. The ledger must observe each event first.
 
     Attributes:
-        passed_without_faults: Whether an earlier variant has run the same requests under one leader.
+        blame: The builder of its failures, which a script also uses for those that it finds itself.
     """
 
     def __init__(self, cluster: Cluster, ledger: Ledger, group: Group) -> None:
         self._cluster, self._ledger, self._group = cluster, ledger, group
-        self.passed_without_faults = False
         self._servers = {*group.names}
-        self._restored: set[str] = set()  # the servers that have restored a snapshot
         self._arrivals: dict[tuple[str, str, int | None], _Arrival] = {}
         self._elections: Counter[str] = Counter()
         self._latest: dict[str, int] = {}  # the highest number of each client that has arrived
         self._decided: dict[Transaction, bool] = {}  # whether each has committed
         self._votes: dict[Transaction, bool] = {}
-        self._prepared: dict[Transaction, Body] = {}  # the group's share of each
-        self._late: dict[str, int] = {}  # by key, the time of a yes vote after its decision
-        # For each write lock that has rejected a `Get`, the number of elections until then.
-        self._enforced: dict[tuple[Transaction, str], int] = {}
+        self._prepared: dict[Transaction, TransactionBody] = {}  # the group's share of each
         self._refusals: Counter[str] = Counter()  # by key
-        cluster.trace.watchers.append(self._on_event)
-
-    def violation(
-        self, broken: Requirement, server: str, subject: Transaction | str, sentence: str
-    ) -> Violation:
-        """Return the failure for a server's wrong reply about a transaction or a key."""
-        keys, own = ([subject], []) if isinstance(subject, str) else (subject.keys, [subject])
-        late = [self._late[key] for key in keys if key in self._late]
-        moment = None
-        if broken in (req.VOTES_YES, req.READABLE) and late:
-            broken, moment = req.LATE_PREPARE, max(late)
-        users = self._last_users(keys, own)
-        if broken.rule != req.LOG or broken is req.DURABLE_LOCKS:
-            related = self._related([*users, *own])
-            sentence += at_participant(
-                self._cluster.trace.events, self._ledger, server, related, keys
-            )
-        if self._elections.total() > 1 and broken.rule != req.LOG:
-            # Each script that checks a `Get` after a snapshot has first seen a lock being released.
-            kept_old_lock = broken is req.READABLE and server in self._restored
-            rule = req.LOG if self.passed_without_faults or kept_old_lock else broken.rule
-            broken = replace(broken, rule=rule, expected=broken.expected + _ACROSS_FAULTS)
-            if self.passed_without_faults:
-                sentence += "\nThe same requests got correct replies without faults."
-        return broken.broken(
-            sentence,
-            at_fault=suspect(self._cluster, server),
-            involved=[server],
-            details=focus(*users, *own),
-            moment=moment,
+        self.blame = ParticipantBlame(
+            cluster, ledger, self._decided, self._prepared, self._elections
         )
-
-    def _related(self, shown: Collection[Transaction]) -> set[Transaction]:
-        """Add the same clients' latest transaction, and a decision that may have freed a lock."""
-        others = [each for each in self._ledger.transactions.values() if each not in shown]
-        clients = {each.client for each in shown}
-        siblings = [t for t in others if t.client in clients and (t.asked or t.informed)]
-        locked = [min(each.asked.values()) for each in shown if each in self._prepared]
-        decided = [t for t in others if locked and max([0, *t.last_sent.values()]) > min(locked)]
-        return {*shown, *siblings[-1:], *decided[-1:]}
-
-    def _last_users(
-        self, keys: Collection[str], excluded: Collection[Transaction]
-    ) -> list[Transaction]:
-        """Return the last holders of locks on these keys, or else their last writer, holder and user."""
-        users = [
-            each
-            for each in self._ledger.transactions.values()
-            if each.asked and each not in excluded and {*each.keys}.intersection(keys)
-        ]
-        writers = [each for each in users if self._decided.get(each) and each.writes.keys() & keys]
-        released = [each for each in users if any(each.votes.values())]
-        holders = [each for each in users if each in self._prepared]
-        return holders[-2:] or [*dict.fromkeys(writers[-1:] + released[-1:] + users[-1:])]
+        cluster.trace.watchers.append(self._on_event)
 
     def _on_event(self, event: Event) -> None:
         if event.node not in self._servers:
@@ -137,7 +80,7 @@ class ParticipantMonitor:
         if (message := event.message) is None:
             self._elections[event.node] += event.notifies("leading")
             if event.notifies("installed"):
-                self._restored.add(event.node)
+                self.blame.note_restore(event.node)
         elif event.kind == "deliver" and message.type in _REQUESTS:
             self._on_request(message)
         elif event.kind == "send" and (problem := self._problem(message)):
@@ -169,18 +112,18 @@ class ParticipantMonitor:
             return None
         if reply.type == "error":
             if decode_body(reply).get("code") == TransactionConflict.code:
-                for holder in arrival.prepared:
-                    self._enforced[holder, body_of(arrival.request).key] = self._elections.total()
+                self.blame.note_conflict(body_of(arrival.request).key, arrival.prepared)
                 if arrival.led and arrival.request.type == "get":
                     return self._leaked_lock(server, body_of(arrival.request).key)
             return None
         request, sighting = arrival.request, self._ledger.about(arrival.request)
         if not (arrival.led or self._leads(server) or self._elections[server] > arrival.elections):
+            # A follower replies to Get from its own copy, or repeats the vote that it has applied.
             earlier = sighting and self._votes.get(sighting.transaction)
             is_repeated = request.type == "prepare" and earlier == body_of(reply).yes
             broken = req.REDIRECTS if is_repeated else req.ONLY_LEADER
             subject = sighting.transaction if sighting else short(body_of(request).key)
-            return self.violation(
+            return self.blame.violation(
                 broken,
                 server,
                 sighting.transaction if sighting else body_of(request).key,
@@ -200,8 +143,9 @@ class ParticipantMonitor:
         del self._refusals[key]
         for holder in prepared:
             if holder in self._prepared and key in holder.writes:
-                return self.violation(
-                    self._missing_lock(holder, key),
+                # A yes vote on T1, which writes 'bob', and then a value for Get('bob')
+                return self.blame.violation(
+                    self.blame.requirement_for_missing_lock(holder, key),
                     server,
                     key,
                     f"{server} replied to Get for {short(key)} with a value; expected "
@@ -217,7 +161,7 @@ class ParticipantMonitor:
         self._refusals[key] = 0 if is_locked else self._refusals[key] + 1
         if self._refusals[key] < _MAX_REFUSALS:
             return None
-        return self.violation(
+        return self.blame.violation(
             req.READABLE,
             server,
             key,
@@ -225,33 +169,26 @@ class ParticipantMonitor:
             "in a row; expected a value, because no writer of that key awaits its decision",
         )
 
-    def _missing_lock(self, holder: Transaction, key: str) -> Requirement:
-        """Distinguish a lock that was lost from one that may never have worked."""
-        if (elections := self._enforced.get((holder, key))) is None:
-            return req.HIDES_LOCKED_KEY
-        return req.KEEPS_LOCKS if elections == self._elections.total() else req.DURABLE_LOCKS
-
     def _vote_problem(
-        self, server: str, transaction: Transaction, share: Body, yes: bool
+        self, server: str, transaction: Transaction, share: TransactionBody, yes: bool
     ) -> Violation | None:
-        if yes and transaction in self._decided:
-            self._late |= dict.fromkeys(transaction.keys, self._cluster.engine.now)
-        elif yes:
-            for key in transaction.keys:
-                self._late.pop(key, None)
+        if yes:
+            self.blame.note_yes_vote(transaction)
         if transaction in self._decided or transaction.number < self._latest[transaction.client]:
             return None  # rule 4 allows either vote
         given, other = ("yes", "no") if yes else ("no", "yes")
         broken, why = req.SAME_VOTE, ""
         if self._votes.setdefault(transaction, yes) != yes:
+            # A no vote on T2, Abort T1, and then a yes vote on a duplicate of T2's Prepare
             why = f"it has already voted {other} on this transaction"
         elif yes and transaction not in self._prepared:
             if conflict := find_conflict(share, self._prepared):
-                broken, why = req.VOTES_NO, f"{conflict}"
+                # A yes vote on T1, which reads 'bob', and then one on T2, which writes it
+                broken, why = req.VOTES_NO, conflict
             self._prepared[transaction] = share
         if not why:
             return None
-        return self.violation(
+        return self.blame.violation(
             broken,
             server,
             transaction,

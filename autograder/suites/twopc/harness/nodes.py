@@ -15,7 +15,6 @@ from autograder.suites.support.groups.fake_log import ASK, FAKE_LOG, PATIENT_ASK
 from autograder.suites.support.groups.fake_raft import Server, start_server
 from autograder.suites.support.operations.requests import DEPOSED
 from autograder.suites.support.own_layers.own_group import OWN_LOG, OwnGroup, start_own_group
-from autograder.suites.support.own_layers.repeats import Attribution
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.checks.ledger import COORDINATOR, GROUPS, group_of_server
 from autograder.suites.twopc.harness.group import SteeredGroup
@@ -97,11 +96,6 @@ async def start_clerks(
     """Start `number` of the student's clerks in up to two processes. A real log needs patient ones."""
     options: dict[str, Any] = {"ask": PATIENT_ASK} if is_patient else {}
     return await cluster.clients(number, _CLIENT, config=config(coordinators, replicas), **options)
-
-
-def suspect(cluster: Cluster, sender: str) -> str:
-    """Return the sender of a wrong message, or "" if the student's lower layers could have caused it."""
-    return "" if any(isinstance(each, Attribution) for each in cluster.trace.diagnoses) else sender
 
 
 def field_of(reply: Mapping[str, Any], name: str, type: type[ValueT]) -> ValueT:

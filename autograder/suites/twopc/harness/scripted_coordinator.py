@@ -12,7 +12,12 @@ from autograder.base.error_codes import error_name
 from autograder.checkers.history import short
 from autograder.suites.support.operations.endpoints import attach_client
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.checks.ledger import Body, Ledger, Transaction, list_accesses
+from autograder.suites.twopc.checks.ledger import (
+    Ledger,
+    Transaction,
+    TransactionBody,
+    list_accesses,
+)
 from autograder.suites.twopc.checks.monitor import SLACK
 from autograder.suites.twopc.checks.participant_monitor import ParticipantMonitor
 from autograder.suites.twopc.harness import nodes
@@ -72,7 +77,7 @@ class ScriptedCoordinator:
         self._ledger = Ledger(cluster.trace.glossary)
         self._keys, self._clients = itertools.count(1), itertools.count(1)
         cluster.trace.watchers.append(self._observe)
-        self._monitor = ParticipantMonitor(cluster, self._ledger, group)
+        self._blame = ParticipantMonitor(cluster, self._ledger, group).blame
 
     def _observe(self, event: Event) -> None:
         self._ledger.observe(event)
@@ -96,16 +101,16 @@ class ScriptedCoordinator:
         self, client: str, number: int, checks: dict[str, int], writes: dict[str, str]
     ) -> Transaction:
         """Return an unsent transaction with this ID."""
-        return self._ledger.find(Body(client, number, checks, writes))
+        return self._ledger.find(TransactionBody(client, number, checks, writes))
 
     def name(self, transaction: Transaction) -> str:
         """Return the name that a transaction has in diagrams, once it has been sent."""
-        return self._ledger.find(Body(transaction.client, transaction.number)).name
+        return self._ledger.find(TransactionBody(transaction.client, transaction.number)).name
 
     async def interrupt(self, *, is_random: bool = False) -> None:
         """Inject this variant's fault. `is_random` means that each variant sends different requests."""
         if self._fault and self._fault.strike:
-            self._monitor.passed_without_faults = not is_random and self._fault.strike is not _wait
+            self._blame.passed_without_faults = not is_random and self._fault.strike is not _wait
             await self._fault.strike(self.group)
 
     # ---- requests --------------------------------------------------------------------------------
@@ -161,7 +166,7 @@ class ScriptedCoordinator:
             )
         finally:
             self._replier = leader.id
-        raise self._monitor.violation(
+        raise self._blame.violation(
             broken, leader.id, body.get("key", subject), f"{leader.id} {problem}"
         )
 
@@ -175,7 +180,7 @@ class ScriptedCoordinator:
         """Send `Prepare`, and require this vote."""
         vote = await self.prepare(transaction)
         if vote != yes:
-            raise self._monitor.violation(
+            raise self._blame.violation(
                 req.VOTES_YES if yes else req.VOTES_NO,
                 self._replier,
                 transaction,
@@ -203,7 +208,7 @@ class ScriptedCoordinator:
         found = await self.get(key)
         if found != expected:
             wrong = req.COMMITTED_VALUE if expected else req.HIDES_LOCKED_KEY
-            raise self._monitor.violation(
+            raise self._blame.violation(
                 req.READABLE if found is None else wrong,
                 self._replier,
                 key,

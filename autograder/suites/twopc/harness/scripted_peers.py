@@ -14,8 +14,15 @@ from autograder.checkers.history import short
 from autograder.suites.support.operations.endpoints import attach_client, error_body, send_reply
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.checks.deviations import Deviations
-from autograder.suites.twopc.checks.ledger import DECISIONS, GROUPS, Body, Transaction, focus
+from autograder.suites.twopc.checks.ledger import (
+    DECISIONS,
+    GROUPS,
+    Transaction,
+    TransactionBody,
+    focus,
+)
 from autograder.suites.twopc.checks.monitor import SLACK, Monitor
+from autograder.suites.twopc.explanations.blame import requirement_for_stall
 from autograder.suites.twopc.explanations.causes import find_exit
 from autograder.suites.twopc.harness import nodes
 from autograder.suites.twopc.harness.group import SteeredGroup
@@ -102,7 +109,7 @@ class ScriptedPeers:
         self, client: str, number: int, checks: dict[str, int], writes: dict[str, str], no: str = ""
     ) -> Transaction:
         """Return a transaction with this ID, like `new`."""
-        transaction = self.monitor.ledger.find(Body(client, number, checks, writes))
+        transaction = self.monitor.ledger.find(TransactionBody(client, number, checks, writes))
         self._votes |= {(transaction, group): False for group in no}
         return transaction
 
@@ -168,7 +175,9 @@ class ScriptedPeers:
         try:
             committed = await within(limit + SLACK, sent or self.send(transaction), what)
         except AssertionError:  # a transaction has its name only once it has been sent
-            with self.monitor.stalled(transaction, usual).checking(details=focus(transaction)):
+            with requirement_for_stall(self.cluster, transaction, usual).checking(
+                details=focus(transaction)
+            ):
                 raise
         self._answered.add(transaction)
         return committed

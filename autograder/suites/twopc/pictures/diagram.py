@@ -16,10 +16,10 @@ from autograder.suites.twopc.checks.ledger import (
     COORDINATOR,
     FOCUS,
     REQUESTS,
-    Body,
     Ledger,
     Sighting,
     Transaction,
+    TransactionBody,
     body_of,
     group_of_server,
 )
@@ -198,7 +198,7 @@ def _describe(event: DiagramEvent, sighting: Sighting) -> str:
     return event.text
 
 
-def _contents(body: Body) -> str:
+def _contents(body: TransactionBody) -> str:
     checks = [f"{line(key, 12)} v{version}" for key, version in body.checks.items()]
     writes = [f"{line(key, 12)}={line(value, 12)}" for key, value in body.writes.items()]
     parts = [
