@@ -5,5 +5,6 @@
 | the labs | `catalog`, `own_labs`, `main_path`, `steps`, `error_codes` |
 | results | `verdict`, `failure` |
 | text | `wording`, `sanitize`, `shell`, `text_files` |
+| files | `atomic_files` |
 | the installation and its process | `project`, `version`, `directory_import`, `garbage` |
 """

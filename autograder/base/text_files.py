@@ -1,4 +1,4 @@
-"""Decoding and replacement of text files that users write, such as `course.toml`.
+"""Decoding of text files that users write, such as `course.toml`.
 
 Editors and shells save files in different ways, so byte order marks, UTF-16 and Windows line
 endings are all accepted. A legacy code page is not, because the same bytes spell different names in each.
@@ -7,10 +7,7 @@ endings are all accepted. A legacy code page is not, because the same bytes spel
 from __future__ import annotations
 
 import json
-import os
 import re
-import shutil
-from pathlib import Path
 from typing import Any
 
 _MAX_EXACT_INTEGER = 2.0**53  # below this, a whole float represents exactly one integer
@@ -70,19 +67,3 @@ def floats_to_ints(data: Any) -> Any:
         if isinstance(data, float) and abs(data) < _MAX_EXACT_INTEGER and data == int(data)
         else data
     )
-
-
-def replace_file(file: Path, data: bytes, mode_of: Path | None = None) -> None:
-    """Replace a file atomically and keep its mode, so that a full disk never leaves half a file.
-
-    With `mode_of`, the file gets that file's mode instead.
-    """
-    file.parent.mkdir(parents=True, exist_ok=True)
-    staged = file.with_name(f".{file.name}.{os.getpid()}")
-    try:
-        staged.write_bytes(data)
-        if (model := mode_of or file).exists():
-            shutil.copymode(model, staged)
-        os.replace(staged, file)
-    finally:
-        staged.unlink(missing_ok=True)

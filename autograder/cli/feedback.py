@@ -16,7 +16,7 @@ from autograder.cli.options import FOLDER
 from autograder.course.class_report.page import render_class_report
 from autograder.course.class_report.statistics import summarize
 from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write, private_directory
+from autograder.course.files import private_directory, writing_private
 from autograder.course.grades.edited_tables import require_no_edits
 from autograder.course.grades.final_grades import GRADE_CLASS, NBGRADER, current_grades, settings_of
 from autograder.course.grades.graded_class import GradedClass, open_graded_class
@@ -128,7 +128,7 @@ def class_report_command(name: str, results: Path, source: str | None, course: P
         held = {student: holds[0] for student in term.points if (holds := term.outdated(student))}
         statistics = summarize(graded, lab, settings, held)
         private_directory(file.parent)
-        with atomic_write(file) as page:
+        with writing_private(file) as page:
             page.write(render_class_report(statistics, lab))
     count = counted(len(statistics.scores), "submission")
     echo(f"Wrote {file}, from {count} graded by {graded.source}.")

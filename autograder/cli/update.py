@@ -7,9 +7,9 @@ from pathlib import Path
 
 import click
 
+from autograder.base.atomic_files import replace_file
 from autograder.base.catalog import BUILT_IN
 from autograder.base.steps import Mode
-from autograder.base.text_files import replace_file
 from autograder.base.version import current_version
 from autograder.base.wording import counted
 from autograder.cli.handout import NO_APPROACHES, course_option, mode_option, settings_for_students

@@ -1,13 +1,13 @@
-"""Private files and directories, atomic writes, directory locks, bounded reads and digests."""
+"""Private files and directories, directory locks, bounded reads and digests."""
 
 from __future__ import annotations
 
 import csv
 import hashlib
+import io
 import os
 import shutil
 import stat
-import tempfile
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -15,11 +15,10 @@ from typing import Any, TextIO, TypeVar
 
 import msgspec
 
+from autograder.base.atomic_files import TEMP_PREFIX, atomic_write
 from autograder.course.errors import CourseError
-from labs.node.disk import flush
 
 _MAX_FILE_BYTES = 64 << 20  # the size limit for a file written by the grading subprocess
-TEMP_PREFIX = ".new-"  # marks files that are still being written
 STAMP_START = "<!-- inputs: "  # precedes the digest of a report's inputs
 T = TypeVar("T")
 _SHARED = stat.S_ISGID | stat.S_IRWXG
@@ -84,33 +83,19 @@ def locked_directory(folder: Path, command: str) -> Iterator[None]:
 
 
 @contextmanager
-def atomic_write(file: Path) -> Iterator[TextIO]:
-    """Open a temporary file that atomically and durably replaces `file` if the block succeeds.
+def writing_private(file: Path) -> Iterator[TextIO]:
+    """Open a text file that replaces `file` atomically and durably if the block succeeds.
 
     Grades are confidential, so only the owner can read the file, unless its directory is shared.
     """
-    descriptor, name = tempfile.mkstemp(prefix=TEMP_PREFIX, dir=file.parent)
-    try:
-        with open(descriptor, "w", encoding="utf-8", newline="") as opened:
-            if is_shared(file.parent):
-                share(Path(name))
-            yield opened
-            opened.flush()
-            flush(opened.fileno())
-        os.replace(name, file)
-    except BaseException:
-        os.unlink(name)
-        raise
-    directory = os.open(file.parent, os.O_RDONLY)
-    try:
-        flush(directory)
-    finally:
-        os.close(directory)
+    with atomic_write(file, 0o660 if is_shared(file.parent) else 0o600, durable=True) as opened:
+        yield (text := io.TextIOWrapper(opened, "utf-8", newline="", write_through=True))
+        text.detach()
 
 
 def write_bytes(file: Path, data: bytes) -> None:
     """Replace a file atomically with these contents."""
-    with atomic_write(file) as opened:
+    with writing_private(file) as opened:
         opened.buffer.write(data)
 
 
@@ -127,7 +112,7 @@ def new_backup(file: Path) -> Path:
 
 def write_json(file: Path, value: object) -> None:
     """Replace a file atomically with the JSON encoding of a value."""
-    with atomic_write(file) as opened:
+    with writing_private(file) as opened:
         opened.write(msgspec.json.encode(value).decode())
 
 
@@ -181,7 +166,7 @@ def read_cached(file: Path, decode: Callable[[bytes], T]) -> T | None:
 @contextmanager
 def writing_csv(file: Path) -> Iterator[Any]:
     """Yield a CSV writer that atomically replaces a table that people open in a spreadsheet."""
-    with atomic_write(file) as opened:
+    with writing_private(file) as opened:
         opened.write("\ufeff")  # without it, Excel misreads accents
         yield csv.writer(opened, quoting=csv.QUOTE_ALL)
 

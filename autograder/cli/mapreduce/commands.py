@@ -17,6 +17,7 @@ import click
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 
+from autograder.base.atomic_files import replace_file
 from autograder.base.catalog import LABS
 from autograder.cli.mapreduce.solution import Solution, load_solution
 from autograder.cli.mapreduce.stress import run_stress
@@ -127,9 +128,7 @@ def sequential(
     inputs = _input_paths(out, files)
     with interruptible(), solution.errors(), solution.runner.claim(inputs, out.absolute(), 1, 1):
         text = solution.sequential(solution.runner.WithoutBom(app), inputs, out.absolute())
-        unfinished = out / ".mr-out-0"
-        unfinished.write_bytes(text.encode())
-        unfinished.replace(out / "mr-out-0")
+        replace_file(out / "mr-out-0", text.encode())
 
 
 @mapreduce.command()

@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from autograder.base.atomic_files import TEMP_PREFIX, replace_file
 from autograder.base.catalog import Lab, LabError
 from autograder.base.own_labs import (
     ADDED_DIR,
@@ -25,7 +26,6 @@ from autograder.base.own_labs import (
     register,
 )
 from autograder.base.shell import display_path
-from autograder.base.text_files import replace_file
 from autograder.course.authoring.notebook import build_notebook
 from autograder.course.authoring.source import HANDOUT, Source, check_name, read_source
 from autograder.course.authoring.targets import Target
@@ -105,7 +105,7 @@ def install(draft: Draft, course: Path) -> None:
     added = course / ADDED_DIR / draft.lab.name
     private_directory(added.parent)
     make_private(draft.directory / HIDDEN_DIR)
-    with tempfile.TemporaryDirectory(prefix=".new-", dir=added.parent) as directory:
+    with tempfile.TemporaryDirectory(prefix=TEMP_PREFIX, dir=added.parent) as directory:
         new = shutil.copytree(draft.lab.given_dir, Path(directory, "new"))
         (new / ORIGIN_FILE).write_bytes(msgspec.json.encode(draft.origin) + b"\n")
         if added.exists():

@@ -12,7 +12,7 @@ import msgspec
 from autograder.base.catalog import Lab
 from autograder.course.checkoff.pages import document, render_key, render_sheet
 from autograder.course.checkoff.sheet import Sheet
-from autograder.course.files import atomic_write, private_directory, read_cached, write_json
+from autograder.course.files import private_directory, read_cached, write_json, writing_private
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.spreadsheets.csv_table import TableError, read_tables
 from autograder.course.submissions.students import Student
@@ -56,7 +56,7 @@ class SheetStore:
     def write_pages(self, students: Sequence[Student]) -> None:
         """Write each student's sheet and key, and one file with all sheets and one with all keys."""
         for name in _PAGES:
-            with atomic_write(self.folder / f"{name}.html") as file:
+            with writing_private(self.folder / f"{name}.html") as file:
                 title = f"{self._lab.assignment}: {name}"
                 file.writelines(document(title, self._write_each(name, students)))
 
@@ -64,7 +64,7 @@ class SheetStore:
         for student in students:
             if record := self.read(student):
                 body = _PAGES[name](self._lab, record.student, record.sheet)
-                with atomic_write(self.folder / name / f"{student.file_name}.html") as file:
+                with writing_private(self.folder / name / f"{student.file_name}.html") as file:
                     file.writelines(document(f"{self._lab.assignment}: {record.student}", [body]))
                 yield body
 
@@ -77,7 +77,7 @@ class SheetStore:
         path, names = self.folder / SCORES_FILE, [escape_cell(each.shown) for each in students]
         if path.exists() and not self._is_blank(path):
             return _missing(path, names)
-        with atomic_write(path) as file:
+        with writing_private(path) as file:
             csv.writer(file).writerows([_HEADER, *((n, self._lab.assignment, "") for n in names)])
         return []
 

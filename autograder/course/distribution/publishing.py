@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
+from autograder.base.atomic_files import is_unfinished
 from autograder.base.catalog import BUILT_IN, Lab
 from autograder.base.shell import display_path
 from autograder.course.distribution.added_files import files_in, read_start, unnamed_files
 from autograder.course.distribution.manifest import digest
-from autograder.course.distribution.update import Action, Update, is_unfinished
+from autograder.course.distribution.update import Action, Update
 from autograder.course.errors import CourseError
 from autograder.course.lab_files import defines_solution, has_work
 from autograder.course.stubs.guidance import with_mode
@@ -75,7 +76,7 @@ def _added_files(update: Update) -> Iterator[Path]:
     ours = {*update.contents, *(change.path for change in update.changes), update.manifest_file}
     delivered = {each for digests in update.manifest.files.values() for each in digests}
     for path in map(Path, files_in(update.directory)):
-        if path not in ours and not is_unfinished(path, ours):
+        if path not in ours and not is_unfinished(path.name):
             [data] = with_mode({path: read_start(update.directory / path)}, "guided").values()
             if digest(data) not in delivered:
                 yield path

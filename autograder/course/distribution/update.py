@@ -6,16 +6,15 @@ import enum
 import glob
 import itertools
 import os
-import re
 import shutil
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from autograder.base.atomic_files import is_unfinished, replace_file
 from autograder.base.catalog import BUILT_IN, LABS, REPOSITORY, Lab, own_files
 from autograder.base.own_labs import released_files
 from autograder.base.steps import Mode
-from autograder.base.text_files import replace_file
 from autograder.course.distribution.carry_over import carry_over
 from autograder.course.distribution.export import (
     handout_contents,
@@ -307,16 +306,10 @@ def _is_unedited(file: Path, path: Path, manifest: Manifest) -> bool:
     return name not in own_files() and _digest(path, data) in manifest.digests(path)
 
 
-def is_unfinished(file: Path, targets: Collection[Path]) -> bool:
-    """Return whether a file is the part of one of `targets` that a killed `replace_file` had written."""
-    match = re.fullmatch(r"\.(.+)\.[0-9]+", file.name)
-    return match is not None and file.parent / match[1] in targets
-
-
 def _write(file: Path, data: bytes) -> None:
     """Replace a file atomically, and remove what a killed update or a solution's import left of it."""
     replace_file(file, data)
-    unfinished = (path for path in file.parent.iterdir() if is_unfinished(path, [file]))
+    unfinished = (path for path in file.parent.iterdir() if is_unfinished(path.name))
     bytecode = file.parent.glob(f"__pycache__/{glob.escape(file.stem)}.*.pyc")
     for leftover in [*unfinished, *bytecode]:
         leftover.unlink(missing_ok=True)

@@ -15,7 +15,7 @@ import msgspec
 
 from autograder.base.catalog import Lab
 from autograder.base.verdict import Grade
-from autograder.course.files import EMPTY_SUBMISSION_HASH, atomic_write
+from autograder.course.files import EMPTY_SUBMISSION_HASH, writing_private
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.edited_tables import keep_additions, require_no_edits
 from autograder.course.grades.grade_migration import newer_tests, update_to_current_suite
@@ -113,9 +113,9 @@ class Tables:
         summary = ClassSummary(ledger=ledger, changes=[*ledger.changes(term.reported).values()])
         header = header_row(included_tests(self.settings, self.lab))
         with (
-            atomic_write(folder / CSV_FILE) as csv_file,
+            writing_private(folder / CSV_FILE) as csv_file,
             writing_workbook(folder / WORKBOOK) as add_row,
-            atomic_write(folder / JSON_FILE) as json_file,  # it is replaced first
+            writing_private(folder / JSON_FILE) as json_file,  # it is replaced first
         ):
             sheet = csv.writer(csv_file, quoting=csv.QUOTE_ALL)
             sheet.writerow(header)
@@ -197,7 +197,7 @@ def _write_page(
     provenance = grade.provenance
     if record.sandbox == UNCONFINED:  # the grade omits this if no node ran
         provenance = msgspec.structs.replace(provenance, sandbox=UNCONFINED)
-    with atomic_write(file) as page:
+    with writing_private(file) as page:
         reported = msgspec.structs.replace(grade, provenance=provenance)
         notes = [*remarks, *record.result.findings]
         page.write(grade_page(reported, diagrams, record.student, notes) + stamp)

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import os
-import tempfile
 import zipfile
 from collections.abc import Iterator
 from pathlib import Path
 
 import msgspec
 
+from autograder.base.atomic_files import atomic_write
 from autograder.base.catalog import Lab
 from autograder.base.own_labs import ADDED_DIR, HIDDEN_DIR, released_files
 from autograder.cluster.runner.secret import course_secret
@@ -88,16 +87,15 @@ def write_zip(lab: Lab, settings: CourseSettings, file: Path) -> None:
     secret = course_secret(config.environment())
     entries = list(_zip_entries(_build_plan(lab, settings), secret))
     entries += [(name, _PRIVATE, data) for name, data in _own_tests(lab).items()]
-    with tempfile.TemporaryDirectory(dir=file.absolute().parent, prefix=".new-") as directory:
-        staged = Path(directory, "zip")
-        with zipfile.ZipFile(staged, "w", zipfile.ZIP_STORED) as archive:
-            for name, mode, data in sorted(entries):
-                info = zipfile.ZipInfo(name, _TIMESTAMP)
-                info.external_attr = mode << 16
-                info.create_system = 3  # Unix, so that the file modes apply
-                archive.writestr(info, data)
-        staged.chmod(0o600)
-        os.replace(staged, file)
+    with (
+        atomic_write(file, 0o600, durable=False) as opened,
+        zipfile.ZipFile(opened, "w", zipfile.ZIP_STORED) as archive,
+    ):
+        for name, mode, data in sorted(entries):
+            info = zipfile.ZipInfo(name, _TIMESTAMP)
+            info.external_attr = mode << 16
+            info.create_system = 3  # Unix, so that the file modes apply
+            archive.writestr(info, data)
 
 
 def _own_tests(lab: Lab) -> dict[str, bytes]:

@@ -19,7 +19,7 @@ from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.base.verdict import LabVerdict, TestVerdict, Verdict
 from autograder.base.wording import counted
 from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write
+from autograder.course.files import writing_private
 from autograder.course.grades.policy import Hold, Policy, Statement
 from autograder.course.grades.safety_cap import Safety
 from autograder.course.gradescope.metadata import METADATA, read_metadata
@@ -293,7 +293,7 @@ def run(home: Path) -> None:
     results = build_results(result, settings, config.sandbox, seconds, hidden_test_names(lab))
     plan = msgspec.structs.replace(plan, settings=settings)
     results = finish_results(results, result, plan, home / METADATA)
-    with atomic_write(home / "results" / "results.json") as file:
+    with writing_private(home / "results" / "results.json") as file:
         file.write(msgspec.json.format(msgspec.json.encode(results)).decode() + "\n")
 
 

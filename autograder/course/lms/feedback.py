@@ -15,7 +15,7 @@ from pathlib import Path
 
 from autograder.base.sanitize import escaped
 from autograder.course.errors import CourseError
-from autograder.course.files import STAMP_START, atomic_write
+from autograder.course.files import STAMP_START, writing_private
 from autograder.course.lms.gradebook import directory_owners
 from autograder.course.lms.report import Upload
 from autograder.course.lms.roster import Person
@@ -79,7 +79,7 @@ def pack(
         else _canvas_entries(ready, owners, uploads, title, result)
     )
     with (
-        atomic_write(file) as opened,
+        writing_private(file) as opened,
         zipfile.ZipFile(opened.buffer, "w", zipfile.ZIP_DEFLATED) as archive,
     ):
         for name, page in entries:

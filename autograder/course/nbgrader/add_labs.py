@@ -17,9 +17,9 @@ from nbgrader.coursedir import CourseDirectory
 from traitlets.config import Config
 from traitlets.config.loader import JSONFileConfigLoader, PyFileConfigLoader
 
+from autograder.base.atomic_files import replace_file
 from autograder.base.catalog import Lab
 from autograder.base.own_labs import ADDED_DIR, read_lab
-from autograder.base.text_files import replace_file
 from autograder.course.authoring.targets import Target
 from autograder.course.distribution.update import Action, Change, Update, plan_lab_update
 from autograder.course.errors import CourseError

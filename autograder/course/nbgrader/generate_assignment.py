@@ -30,8 +30,8 @@ from traitlets import Bool
 from traitlets.config import LoggingConfigurable
 from traitlets.utils.importstring import import_item
 
+from autograder.base.atomic_files import replace_file
 from autograder.base.catalog import Lab
-from autograder.base.text_files import replace_file
 from autograder.course.distribution.added_files import read_start
 from autograder.course.distribution.student_points import student_files
 from autograder.course.distribution.update import LAB_MANIFEST

@@ -17,8 +17,8 @@ from pathlib import Path
 
 from nbgrader.coursedir import CourseDirectory
 
+from autograder.base.atomic_files import replace_file
 from autograder.base.own_labs import ADDED_DIR
-from autograder.base.text_files import replace_file
 from autograder.course.errors import CourseError
 from autograder.course.files import make_private, private_directory, share
 from autograder.course.nbgrader.jobs import RESULTS_DIR

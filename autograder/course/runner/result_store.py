@@ -12,11 +12,11 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
+from autograder.base.atomic_files import TEMP_PREFIX
 from autograder.base.catalog import NO_CAP, Lab
 from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.course.errors import CourseError
 from autograder.course.files import (
-    TEMP_PREFIX,
     hash_files,
     is_shared,
     locked_directory,

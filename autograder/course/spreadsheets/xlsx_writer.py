@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from autograder.course.files import atomic_write
+from autograder.course.files import writing_private
 
 Value = str | float
 
@@ -32,5 +32,5 @@ def writing_workbook(file: Path) -> Iterator[Callable[[Sequence[Value]], None]]:
     except BaseException:
         sheet.close()
         raise
-    with atomic_write(file) as opened:
+    with writing_private(file) as opened:
         book.save(opened.buffer)

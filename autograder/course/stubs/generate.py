@@ -10,9 +10,9 @@ from dataclasses import dataclass, field, replace
 from importlib.util import find_spec
 from pathlib import Path
 
+from autograder.base.atomic_files import replace_file
 from autograder.base.catalog import BUILT_IN, Lab
 from autograder.base.project import install_command
-from autograder.base.text_files import replace_file
 from autograder.course.lab_files import (
     SAVED_WORK_DIR,
     files_from_solution,

@@ -21,9 +21,9 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.atomic_files import replace_file
 from autograder.base.catalog import BUILT_IN
 from autograder.base.steps import MODES, STEPS_FILE, Mode, Step, encode_steps
-from autograder.base.text_files import replace_file
 from autograder.course.stubs.markers import StubsError
 from autograder.grading.handout_rules import HINTS_FILE
 

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from autograder.base.catalog import Lab
 from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write, hash_files, unreadable
+from autograder.course.files import hash_files, unreadable, writing_private
 from autograder.course.submission_files import Submission
 from autograder.course.submission_files.directory import ReadError, read_file
 from autograder.course.submissions.findings import Findings, Moment
@@ -176,7 +176,7 @@ def read_receipt(directory: Path, lab: Lab) -> Receipt:
 def write_receipt(directory: Path, lab: Lab, receipt: Receipt) -> None:
     """Store a receipt atomically, with the read and write permissions of the student's directory."""
     file = receipt_file(directory, lab)
-    with atomic_write(file) as opened:
+    with writing_private(file) as opened:
         os.chmod(opened.fileno(), file.parent.stat().st_mode & 0o666)
         opened.write(msgspec.json.format(msgspec.json.encode(receipt)).decode() + "\n")
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.base.text_files import replace_file
+from autograder.base.atomic_files import replace_file
 
 BACKUP_SUFFIX = ".backup-"  # and a number, so that no tool takes the backup for a module
 THIS_KERNEL = os.urandom(8).hex()

@@ -6,8 +6,8 @@ import difflib
 from pathlib import Path
 from typing import Any
 
+from autograder.base.atomic_files import replace_file
 from autograder.base.sanitize import escaped
-from autograder.base.text_files import replace_file
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.cell_record import (
     THIS_KERNEL,

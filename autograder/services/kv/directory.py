@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path, PurePath
 
+from autograder.base.atomic_files import replace_file
 from autograder.services.kv.solution import BACKENDS, LoadError, find_backend
 from autograder.services.store.identity import FILE as IDENTITY
-from autograder.services.store.identity import write_atomically
 from autograder.services.store.journal import JOURNAL
 
 RECORD = "kv.storage"  # names the backend that first used the directory
@@ -32,7 +32,7 @@ def claim_directory(folder: Path, storage: str) -> None:
         raise LoadError(
             f"{folder} holds the data of `autograder store serve`. Use another --folder."
         )
-    write_atomically(record, f"{backend}\n".encode())
+    replace_file(record, f"{backend}\n".encode(), durable=True)
 
 
 def _holds(folder: Path, backend: str) -> str:

@@ -20,7 +20,7 @@ from autograder.services.store.watermark import check_watermark
 from labs.node.disk import make_directory
 
 RECOVERING = "store.recovering"  # exists while `store recover` replaces the files
-# These are hidden from the solution.
+# These are hidden from the solution. An earlier release may have left an unfinished `NAME.new`.
 STORE_FILES = IDENTITY, f"{IDENTITY}.new", MEMBERS, f"{MEMBERS}.new", WATERMARK, RECOVERING
 
 log = logging.getLogger("autograder.store")

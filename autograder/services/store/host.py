@@ -14,6 +14,7 @@ from typing import Any
 
 import msgspec
 
+from autograder.base.atomic_files import is_unfinished
 from autograder.services.store.admission import GREETINGS, Membership, admit
 from autograder.services.store.directory import STORE_FILES
 from autograder.services.store.identity import Identity, read_identity, write_identity
@@ -112,7 +113,9 @@ class ReplicaHost(TcpHost):
             if operation.verb == "fsync":
                 self._failure, self.disk_error = None, ""
                 self.fsyncs += 1
-        answer.names = [name for name in answer.names if name not in STORE_FILES]
+        answer.names = [
+            name for name in answer.names if name not in STORE_FILES and not is_unfinished(name)
+        ]
         return answer
 
     def report(self, problem: BaseException) -> None:

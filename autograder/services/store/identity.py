@@ -8,8 +8,8 @@ from pathlib import Path
 
 import msgspec
 
+from autograder.base.atomic_files import replace_file
 from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
-from labs.node.disk import sync_path
 from labs.node.hosts.tcp import Address
 
 FILE = "store.identity"
@@ -87,16 +87,7 @@ def read_identity(directory: Path) -> Identity | None:
 
 def write_identity(directory: Path, identity: Identity) -> None:
     """Store the identity atomically and durably."""
-    write_atomically(directory / FILE, msgspec.json.encode(_seal(identity)) + b"\n")
-
-
-def write_atomically(path: Path, data: bytes) -> None:
-    """Replace a file durably, by way of `NAME.new`."""
-    new = path.with_name(f"{path.name}.new")
-    new.write_bytes(data)
-    sync_path(new)
-    new.replace(path)
-    sync_path(path.parent)
+    replace_file(directory / FILE, msgspec.json.encode(_seal(identity)) + b"\n", durable=True)
 
 
 def _seal(identity: Identity) -> _Stored:

@@ -13,8 +13,9 @@ from pathlib import Path
 
 import msgspec
 
+from autograder.base.atomic_files import replace_file
 from autograder.services.store.errors import DirectoryRejected
-from autograder.services.store.identity import FILE, Identity, write_atomically
+from autograder.services.store.identity import FILE, Identity
 
 
 def claim_location(directory: Path, identity: Identity) -> None:
@@ -28,8 +29,7 @@ def claim_location(directory: Path, identity: Identity) -> None:
                 f"To use that data, pass --folder {shlex.quote(str(last.parent))}\n"
                 f"To start another store, pass --folder {shlex.quote(str(directory.parent))}"
             )
-        record.parent.mkdir(parents=True, exist_ok=True)
-        write_atomically(record, os.fsencode(directory))
+        replace_file(record, os.fsencode(directory), durable=True)
     except OSError as error:
         raise DirectoryRejected(
             f"cannot record the location of a relative --folder in {record.parent}: "

@@ -17,8 +17,8 @@ from typing import NamedTuple
 
 import msgspec
 
+from autograder.base.atomic_files import replace_file
 from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
-from autograder.services.store.identity import write_atomically
 
 FILE = "store.members"
 FORMAT = 1
@@ -129,7 +129,7 @@ def read_members(directory: Path, names: Iterable[str]) -> Members:
 
 def write_members(directory: Path, members: Members) -> None:
     """Store the list atomically and durably."""
-    write_atomically(directory / FILE, msgspec.json.encode(_seal(members)) + b"\n")
+    replace_file(directory / FILE, msgspec.json.encode(_seal(members)) + b"\n", durable=True)
 
 
 def _seal(members: Members) -> _Stored:

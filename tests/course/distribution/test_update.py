@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from autograder.base.atomic_files import replace_file
 from autograder.base.catalog import LABS, REPOSITORY
-from autograder.base.text_files import replace_file
 from autograder.base.version import SERIES
 from autograder.cli.update import update_command
 from autograder.course.distribution import export
@@ -212,7 +212,7 @@ def test_failed_update_can_be_repeated(work: Path, monkeypatch: pytest.MonkeyPat
 def test_files_of_an_interrupted_update_are_not_edits(work, monkeypatch) -> None:
     def interrupt(file: Path, data: bytes) -> None:
         if file == work / NOTEBOOK:
-            file.with_name(f".{file.name}.77").write_bytes(data[:100])  # as after SIGKILL
+            file.with_name(".new-0123456789abcdef").write_bytes(data[:100])  # as after SIGKILL
             raise OSError(28, "No space left on device")
         replace_file(file, data)
 

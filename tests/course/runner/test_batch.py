@@ -9,10 +9,11 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from autograder.base.atomic_files import TEMP_PREFIX
 from autograder.base.catalog import Lab
 from autograder.base.verdict import Verdict
 from autograder.course.errors import CourseError
-from autograder.course.files import TEMP_PREFIX, atomic_write
+from autograder.course.files import writing_private
 from autograder.course.grades.tables import Tables
 from autograder.course.runner import batch
 from autograder.course.runner.batch import grade_all
@@ -236,7 +237,7 @@ def fake_with_diagrams(*verdicts: Verdict) -> Callable[..., GradingResult]:
 
 
 def test_interrupted_write_keeps_the_previous_file(tmp_path: Path) -> None:
-    with atomic_write(tmp_path / "a") as file:
+    with writing_private(tmp_path / "a") as file:
         file.write("whole")
     with pytest.raises(KeyboardInterrupt):
         interrupted(tmp_path / "a")
@@ -245,7 +246,7 @@ def test_interrupted_write_keeps_the_previous_file(tmp_path: Path) -> None:
 
 
 def interrupted(path: Path) -> None:
-    with atomic_write(path) as file:
+    with writing_private(path) as file:
         file.write("ha")
         raise KeyboardInterrupt
 

@@ -376,13 +376,13 @@ def test_a_private_file_behind_a_link_stays_private_and_linked(folder):
 
 
 def test_a_full_disk_leaves_the_file_whole(folder, monkeypatch):
-    def write_part(path, data):
+    def write_part(path, *arguments, **options):
         path.write_text("")
         raise OSError(errno.ENOSPC, "No space left")
 
     run_cell(MINE)
     file_cells.take_stock(folder)
-    monkeypatch.setattr(Path, "write_bytes", write_part)
+    monkeypatch.setattr("autograder.base.atomic_files.open", write_part, raising=False)
     with pytest.raises(file_cells.CannotSave, match="No space left"):
         run_cell(YOURS)
     assert on_disk(folder) == MINE

@@ -155,6 +155,7 @@ def test_a_torn_watermark_does_not_stop_a_server(directory: Path) -> None:
 
 
 def test_the_solution_does_not_see_the_files_of_the_store(directory: Path) -> None:
+    (directory / ".new-0123456789abcdef").touch()  # left by a killed server
     assert ReplicaHost(N1, directory).disk.names() == [JOURNAL]
 
 

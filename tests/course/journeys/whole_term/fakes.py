@@ -79,7 +79,8 @@ def _verdict(test: str, points: int, passed: bool) -> TestVerdict:
 def install(patch: pytest.MonkeyPatch, grader: FakeGrader, now: Callable[[], datetime]) -> None:
     patch.setattr("autograder.cli.grade_class.grade_files", grader)
     patch.setattr("autograder.course.submissions.collection_times.now", now)
-    patch.setattr("autograder.course.files.flush", lambda descriptor: None)
+    for module in "autograder.base.atomic_files", "labs.node.disk":
+        patch.setattr(f"{module}.flush", lambda descriptor: None)
     patch.setattr("autograder.grading.tests.tests_by_module", cache(tests_by_module))
     for module in ("python_files", "selection"):
         name = f"autograder.course.submission_files.{module}.handout_text"
