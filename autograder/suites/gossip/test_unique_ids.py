@@ -10,8 +10,8 @@ from pathlib import Path
 
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.availability import call, check_all_succeeded
 from autograder.suites.gossip.checks.id_contract import IdContract
+from autograder.suites.gossip.checks.workloads import call, check_all_succeeded
 from autograder.suites.gossip.explanations.causes import check_history
 from autograder.suites.gossip.harness.nodes import drive
 from autograder.suites.gossip.harness.restarts import new_group

@@ -15,7 +15,7 @@ from autograder.suites.lease.harness.holders import (
     start,
 )
 from autograder.suites.lease.scenarios import LeaseSchedule
-from autograder.suites.lock.harness import NAMES, PROGRESS_LIMIT
+from autograder.suites.lock.harness.critical_sections import NAMES, PROGRESS_LIMIT
 from autograder.suites.lock.scenarios.polling import (
     check_rate_after_maybe,
     check_rate_after_races,

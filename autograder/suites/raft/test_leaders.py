@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.explanations.exchanges import (
+from autograder.suites.raft.harness.exchanges import (
     exchanges,
     missed_reset,
     start_of_leadership,

@@ -13,17 +13,17 @@ from autograder.suites.storage.checks.conformance import (
     must_open,
     put,
 )
-from autograder.suites.storage.checks.crash_simulation import (
-    describe_unsynced,
-    power_failures,
-    record_steps,
-)
 from autograder.suites.storage.checks.json_file import (
     FILE,
     check_complete,
     content_of,
     disk_with,
     text_of,
+)
+from autograder.suites.storage.checks.recovery import (
+    describe_unsynced,
+    power_failures,
+    record_steps,
 )
 from autograder.suites.storage.harness.in_node import FAILED, NodeStorage, set_fault, start_storage
 from autograder.testkit import Cluster, Requirement, SimulatedDisk, enforces, points

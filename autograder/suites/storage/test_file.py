@@ -11,13 +11,6 @@ from autograder.suites.storage.checks.conformance import (
     expect_items,
     must_open,
 )
-from autograder.suites.storage.checks.crash_simulation import (
-    power_failures,
-    random_puts,
-    record_crash_points,
-    record_steps,
-    states_of,
-)
 from autograder.suites.storage.checks.json_file import (
     FILE,
     check_complete,
@@ -26,6 +19,13 @@ from autograder.suites.storage.checks.json_file import (
     disk_with,
     problem_with,
     text_of,
+)
+from autograder.suites.storage.checks.recovery import (
+    power_failures,
+    random_puts,
+    record_crash_points,
+    record_steps,
+    states_of,
 )
 from autograder.suites.storage.harness.in_node import DAMAGED, set_fault, start_storage
 from autograder.suites.storage.scenarios.service import start_server

@@ -11,10 +11,10 @@ from autograder.checkers.explanations import at
 from autograder.maelstrom.topology import TOPOLOGIES
 from autograder.maelstrom.workloads.broadcast import READ
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.availability import call
 from autograder.suites.gossip.checks.contract import Contract
+from autograder.suites.gossip.checks.workloads import call
 from autograder.suites.gossip.explanations.causes import crashes
-from autograder.suites.gossip.explanations.observations import describe_spread
+from autograder.suites.gossip.explanations.evidence import describe_spread
 from autograder.suites.gossip.harness.calls import Body, Call, calls_of
 from autograder.suites.support.scenarios.scripts import log_step
 

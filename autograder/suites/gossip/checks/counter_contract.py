@@ -6,8 +6,8 @@ from random import Random
 
 from autograder.maelstrom.workloads.counters import READ
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.availability import call
 from autograder.suites.gossip.checks.contract import Contract
+from autograder.suites.gossip.checks.workloads import call
 from autograder.suites.gossip.explanations.causes import crashes
 from autograder.suites.gossip.explanations.lost_additions import diagnose_count
 from autograder.suites.gossip.harness.calls import Body, calls_of

@@ -9,7 +9,6 @@ from typing import Any
 
 from autograder.maelstrom.workloads.kafka import SEND_RPC
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.availability import call
 from autograder.suites.gossip.checks.contract import Contract
 from autograder.suites.gossip.checks.log_polls import POLL_LAG, diagnose_missing
 from autograder.suites.gossip.checks.log_replies import (
@@ -18,6 +17,7 @@ from autograder.suites.gossip.checks.log_replies import (
     check_messages,
     stored_sends,
 )
+from autograder.suites.gossip.checks.workloads import call
 from autograder.suites.gossip.harness.calls import Body, calls_of
 from autograder.suites.support.scenarios.scripts import log_step
 

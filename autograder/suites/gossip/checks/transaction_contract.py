@@ -8,7 +8,6 @@ from typing import Any
 
 from autograder.checkers.history import short
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.availability import call
 from autograder.suites.gossip.checks.contract import PATIENCE, Contract
 from autograder.suites.gossip.checks.transaction_replies import (
     BURST_KEYS,
@@ -16,6 +15,7 @@ from autograder.suites.gossip.checks.transaction_replies import (
     check_serial,
     results_of,
 )
+from autograder.suites.gossip.checks.workloads import call
 from autograder.suites.gossip.harness.calls import Body, Call, calls_of
 from autograder.suites.support.scenarios.scripts import log_step
 from autograder.testkit import Cluster

@@ -15,9 +15,9 @@ from autograder.checkers.explanations import at
 from autograder.checkers.finding import fail
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.availability import availability, program_of
+from autograder.suites.gossip.checks.workloads import availability, program_of
+from autograder.suites.gossip.explanations.evidence import describe_counts, describe_spread
 from autograder.suites.gossip.explanations.lost_additions import diagnose_count
-from autograder.suites.gossip.explanations.observations import describe_counts, describe_spread
 from autograder.suites.gossip.harness.outages import extend_message_limit
 from autograder.testkit import Cluster, Requirement, Run, TxnListAppend, Violation
 

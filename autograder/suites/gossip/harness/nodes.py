@@ -10,7 +10,6 @@ from autograder.maelstrom import driver
 from autograder.maelstrom.latency import is_client
 from autograder.maelstrom.validation import MessageValidator
 from autograder.maelstrom.workload import ClientNames
-from autograder.suites.gossip.checks.availability import program_of
 from autograder.suites.gossip.checks.broadcast_contract import BroadcastContract
 from autograder.suites.gossip.checks.contract import Contract
 from autograder.suites.gossip.checks.counter_contract import (
@@ -25,6 +24,7 @@ from autograder.suites.gossip.checks.transaction_contract import (
     SerialContract,
     UncommittedContract,
 )
+from autograder.suites.gossip.checks.workloads import program_of
 from autograder.testkit import Cluster, Event, Member, Run, verify_at_end
 
 _P = ParamSpec("_P")

@@ -12,8 +12,8 @@ from random import Random
 
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.nemesis import only_between_servers
-from autograder.suites.gossip.checks.availability import availability
 from autograder.suites.gossip.checks.contract import Contract
+from autograder.suites.gossip.checks.workloads import availability
 from autograder.suites.gossip.harness.calls import Body, describe
 from autograder.suites.gossip.harness.outages import other_servers
 from autograder.suites.support.scenarios.walks import Walk, action

@@ -13,7 +13,6 @@ from autograder.maelstrom import driver
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Client, Request
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.availability import attempt, call
 from autograder.suites.gossip.checks.log_contract import LogContract
 from autograder.suites.gossip.checks.log_polls import (
     POLL_LAG,
@@ -22,6 +21,7 @@ from autograder.suites.gossip.checks.log_polls import (
     poll_all,
 )
 from autograder.suites.gossip.checks.log_replies import check_listings, check_messages
+from autograder.suites.gossip.checks.workloads import attempt, call
 from autograder.suites.gossip.explanations.causes import check_history
 from autograder.suites.gossip.harness.nodes import drive, set_up
 from autograder.suites.gossip.harness.outages import other_servers

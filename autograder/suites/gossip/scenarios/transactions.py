@@ -11,10 +11,10 @@ from autograder.checkers import Operation, judge_transactions
 from autograder.checkers.explanations import at
 from autograder.checkers.history import no_answer
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.availability import availability, call
 from autograder.suites.gossip.checks.transaction_contract import UncommittedContract
+from autograder.suites.gossip.checks.workloads import availability, call
 from autograder.suites.gossip.explanations.causes import crashes, requirement_for
-from autograder.suites.gossip.explanations.observations import describe_spread
+from autograder.suites.gossip.explanations.evidence import describe_spread
 from autograder.suites.gossip.harness.nodes import start_pair
 from autograder.suites.gossip.harness.outages import long_outage
 from autograder.suites.gossip.harness.restarts import each_crash_point, new_group

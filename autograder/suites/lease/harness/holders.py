@@ -11,7 +11,7 @@ from autograder.checkers import Operation
 from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness.resource import Resource
 from autograder.suites.lock.explanations import Causes
-from autograder.suites.lock.harness import (
+from autograder.suites.lock.harness.critical_sections import (
     CLERK,
     HOLD_TIME,
     PROGRESS_LIMIT,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.lock.harness import start_resending
+from autograder.suites.lock.harness.critical_sections import start_resending
 from autograder.testkit import Cluster, scenario, within
 
 _LIMIT = 60.0  # seconds; rule 2 allows 5 s for each acquire, and each fault may cost another try

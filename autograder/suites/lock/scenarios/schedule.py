@@ -16,7 +16,7 @@ from random import Random
 from autograder.cluster.runner.audits import audit
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.explanations import Requirements
-from autograder.suites.lock.harness import Client, Contenders, CriticalSections
+from autograder.suites.lock.harness.critical_sections import Client, Contenders, CriticalSections
 from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES
 from autograder.suites.support.operations.traffic import HOP, Traffic
 from autograder.suites.support.scenarios.scripts import log_step

@@ -8,14 +8,14 @@ from contextlib import suppress
 
 from autograder.cluster.runner.audits import audit
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.explanations.evidence import (
+from autograder.suites.mapreduce.harness.faults import WRITING
+from autograder.suites.mapreduce.harness.observations import (
     Evidence,
     FileChange,
     exit_time,
     file_changes,
 )
-from autograder.suites.mapreduce.explanations.protocol import REPORTS
-from autograder.suites.mapreduce.harness.faults import WRITING
+from autograder.suites.mapreduce.harness.protocol import REPORTS
 from autograder.suites.mapreduce.harness.workers import Workers
 from autograder.testkit import Event, Member, Requirement, Violation
 

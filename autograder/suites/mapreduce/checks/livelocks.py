@@ -14,10 +14,10 @@ from collections.abc import Callable
 from glob import glob
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.explanations.evidence import Evidence, file_changes
-from autograder.suites.mapreduce.explanations.protocol import ASSIGNMENTS, fields_of, read_step
 from autograder.suites.mapreduce.explanations.scheduling import invalid_task
 from autograder.suites.mapreduce.harness.faults import RENAMING
+from autograder.suites.mapreduce.harness.observations import Evidence, file_changes
+from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, fields_of, read_step
 from autograder.suites.mapreduce.harness.workers import Workers
 from autograder.testkit import Event, Member, Message, Violation
 

@@ -14,8 +14,8 @@ from autograder.cluster.runner.ending import FOLDER
 from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.explanations import data, files, liveness, scheduling
-from autograder.suites.mapreduce.explanations.evidence import Evidence, Mistake
-from autograder.suites.mapreduce.explanations.protocol import REPORTS, describe
+from autograder.suites.mapreduce.harness.observations import Evidence, Mistake
+from autograder.suites.mapreduce.harness.protocol import REPORTS, describe
 from autograder.suites.support.explanations.causes import cites
 from autograder.testkit import Failure, Kind, NodeFault, Requirement, Violation
 

@@ -12,12 +12,12 @@ from typing import Any
 from autograder.base.wording import counted
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.checks.output import WrongOutput, read_output
-from autograder.suites.mapreduce.explanations.evidence import Evidence, Mistake
 from autograder.suites.mapreduce.explanations.intermediates import read_bytes, read_pairs
-from autograder.suites.mapreduce.explanations.protocol import ASSIGNMENTS, Task
 from autograder.suites.mapreduce.harness.call_log import read_arguments
 from autograder.suites.mapreduce.harness.faults import WRITING
 from autograder.suites.mapreduce.harness.inputs import group_pairs
+from autograder.suites.mapreduce.harness.observations import Evidence, Mistake
+from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, Task
 from autograder.testkit import Requirement
 
 _MAX_SHOWN = 70  # characters

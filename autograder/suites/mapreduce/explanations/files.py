@@ -10,9 +10,9 @@ from pathlib import PurePath
 from autograder.base.wording import counted
 from autograder.cluster.trace import Reason
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.explanations.evidence import Evidence, FileChange, Mistake
-from autograder.suites.mapreduce.explanations.protocol import ASSIGNMENTS, REPORTS, Step, Task
 from autograder.suites.mapreduce.harness.faults import RENAMING, WRITING
+from autograder.suites.mapreduce.harness.observations import Evidence, FileChange, Mistake
+from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, REPORTS, Step, Task
 from autograder.testkit import Requirement
 
 

@@ -6,8 +6,8 @@ import json
 import re
 
 from autograder.suites.mapreduce.checks.output import WrongOutput, read_file
-from autograder.suites.mapreduce.explanations.evidence import Evidence
 from autograder.suites.mapreduce.harness.inputs import Pair
+from autograder.suites.mapreduce.harness.observations import Evidence
 
 _MAX_BYTES = 1 << 26  # for all of a job's files
 _MAX_PARSED_BYTES = 6 << 20

@@ -8,8 +8,8 @@ from itertools import pairwise
 
 from autograder.base.wording import counted
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.explanations.evidence import Evidence, Mistake, exit_time
-from autograder.suites.mapreduce.explanations.protocol import (
+from autograder.suites.mapreduce.harness.observations import Evidence, Mistake, exit_time
+from autograder.suites.mapreduce.harness.protocol import (
     ASSIGNMENTS,
     REPORTS,
     Step,

@@ -7,16 +7,16 @@ from collections.abc import Iterator
 
 from autograder.base.wording import counted
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.explanations.evidence import Evidence, Mistake, exit_time
-from autograder.suites.mapreduce.explanations.protocol import (
+from autograder.suites.mapreduce.harness.call_log import Call
+from autograder.suites.mapreduce.harness.inputs import count_words
+from autograder.suites.mapreduce.harness.observations import Evidence, Mistake, exit_time
+from autograder.suites.mapreduce.harness.protocol import (
     ASSIGNMENTS,
     REPORTS,
     Step,
     Task,
     fields_of,
 )
-from autograder.suites.mapreduce.harness.call_log import Call
-from autograder.suites.mapreduce.harness.inputs import count_words
 from autograder.testkit import Requirement
 
 _TIMEOUT = 10.0  # seconds

@@ -25,14 +25,14 @@ from autograder.suites.mapreduce.checks.output import (
     missing_outputs,
 )
 from autograder.suites.mapreduce.explanations.causes import find_cause
-from autograder.suites.mapreduce.explanations.evidence import (
+from autograder.suites.mapreduce.harness.faults import OutputWatcher
+from autograder.suites.mapreduce.harness.inputs import Pair, count_words, word_pairs
+from autograder.suites.mapreduce.harness.observations import (
     Evidence,
     Snapshots,
     exit_time,
     file_changes,
 )
-from autograder.suites.mapreduce.harness.faults import OutputWatcher
-from autograder.suites.mapreduce.harness.inputs import Pair, count_words, word_pairs
 from autograder.suites.mapreduce.harness.workers import (
     GIVE_UP_LIMIT,
     HANDOVER,

@@ -16,8 +16,8 @@ from autograder.checkers.history import short
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.livelock import LivelockDetector
-from autograder.suites.raft.explanations.exchanges import Exchange, exchanges, last_replies
 from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.exchanges import Exchange, exchanges, last_replies
 from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,

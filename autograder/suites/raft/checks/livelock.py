@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import defaultdict
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.explanations.exchanges import Exchange
+from autograder.suites.raft.harness.exchanges import Exchange
 from autograder.suites.raft.harness.wire import Appended, AppendEntries, RequestVote
 from autograder.testkit import Event
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.explanations.exchanges import exchanges
+from autograder.suites.raft.harness.exchanges import exchanges
 from autograder.suites.raft.harness.one_server import Harness
 from autograder.suites.raft.harness.timing import REPLY_LIMIT
 from autograder.suites.raft.harness.wire import InstallSnapshot

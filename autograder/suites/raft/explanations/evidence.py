@@ -12,7 +12,7 @@ from autograder.base.wording import counted
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import cited_requirement, record_of
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.explanations.exchanges import (
+from autograder.suites.raft.harness.exchanges import (
     Exchange,
     exchanges,
     last_replies,

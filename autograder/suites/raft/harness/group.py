@@ -11,8 +11,8 @@ from autograder.base.catalog import SUITES
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.invariants import Figure3
-from autograder.suites.raft.explanations.exchanges import exchanges
 from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.exchanges import exchanges
 from autograder.suites.raft.harness.timing import APPLY_LIMIT, ELECTION_LIMIT, LOSSY_ELECTION_LIMIT
 from autograder.testkit import (
     Cluster,

@@ -20,8 +20,8 @@ from typing import Any, NamedTuple
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.explanations.evidence import add_evidence
-from autograder.suites.raft.explanations.exchanges import exchanges
 from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.exchanges import exchanges
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.group import MEMBER, RAFT, ServerStatus
 from autograder.suites.raft.harness.scripted_peers import (

@@ -14,8 +14,8 @@ from autograder.cluster.client import Client
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.invariants import ScriptedFigure3
-from autograder.suites.raft.explanations.exchanges import Exchange, exchanges
 from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.exchanges import Exchange, exchanges
 from autograder.suites.raft.harness.timing import (
     ARRIVAL_WINDOW,
     HEARTBEAT_INTERVAL,

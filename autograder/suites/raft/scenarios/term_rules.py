@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.explanations.exchanges import Exchange
+from autograder.suites.raft.harness.exchanges import Exchange
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.group import unexpected_status
 from autograder.suites.raft.harness.one_server import Harness

@@ -13,7 +13,7 @@ from typing import Any
 
 from autograder.suites.storage import requirements as req
 from autograder.suites.storage.checks.conformance import describe_difference
-from autograder.suites.storage.checks.crash_simulation import (
+from autograder.suites.storage.checks.recovery import (
     CrashStore,
     RecoveryChecker,
     power_failures,

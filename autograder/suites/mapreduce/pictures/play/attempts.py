@@ -10,9 +10,9 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from autograder.suites.mapreduce.explanations.protocol import Task
 from autograder.suites.mapreduce.harness.call_log import Line, parse_notes
 from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.protocol import Task
 from autograder.suites.mapreduce.pictures.play.files import Files
 from autograder.testkit import Member
 

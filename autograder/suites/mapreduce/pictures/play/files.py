@@ -7,9 +7,9 @@ import re
 from contextlib import suppress
 from pathlib import PurePath
 
-from autograder.suites.mapreduce.explanations.protocol import Task
 from autograder.suites.mapreduce.harness.faults import WRITING
 from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.protocol import Task
 from autograder.testkit import Event
 
 _LAG = 2_000  # microseconds by which a file operation may follow its event

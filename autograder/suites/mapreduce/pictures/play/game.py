@@ -12,8 +12,8 @@ from autograder.play.goals import Goal
 from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color, latest
 from autograder.play.recording import Pace
 from autograder.suites.mapreduce.checks.output import read_output
-from autograder.suites.mapreduce.explanations.protocol import ASSIGNMENTS, Task
 from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, Task
 from autograder.suites.mapreduce.harness.workers import REASSIGN_LIMIT, TASK_TIMEOUT
 from autograder.suites.mapreduce.pictures.play.attempts import Attempt, Attempts
 from autograder.suites.mapreduce.pictures.play.files import Files

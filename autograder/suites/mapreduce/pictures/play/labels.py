@@ -15,15 +15,15 @@ from msgspec.structs import replace
 
 from autograder.play.game import LATENCY
 from autograder.play.picture import Label
-from autograder.suites.mapreduce.explanations.protocol import (
+from autograder.suites.mapreduce.harness.call_log import Line
+from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.protocol import (
     ASSIGNMENTS,
     REPORTS,
     Task,
     describe,
     fields_of,
 )
-from autograder.suites.mapreduce.harness.call_log import Line
-from autograder.suites.mapreduce.harness.job import Job
 from autograder.testkit import Message
 
 _LONGEST_WORD = 8  # characters; a longer string is probably a worker's random name

@@ -11,15 +11,15 @@ from functools import cached_property
 from pathlib import Path, PurePath
 from typing import NamedTuple
 
-from autograder.suites.mapreduce.explanations.protocol import (
+from autograder.suites.mapreduce.harness.call_log import Call
+from autograder.suites.mapreduce.harness.inputs import Pair
+from autograder.suites.mapreduce.harness.protocol import (
     REPORTS,
     Step,
     Task,
     read_step,
     read_steps,
 )
-from autograder.suites.mapreduce.harness.call_log import Call
-from autograder.suites.mapreduce.harness.inputs import Pair
 from autograder.suites.mapreduce.harness.workers import Workers
 from autograder.testkit import Event, Member, Message, Requirement
 
