@@ -1,9 +1,10 @@
 """The Raft suite: scripted tests of one server among fake peers, and randomized tests of whole groups.
 
-A scripted test drives one server through `harness.py`. The `*_scenarios.py` modules hold the rules of
-Figures 2 and 13, written so that they apply in any of the `starting_states`, such as after a restart or
-a compaction, or with any of a table of requests, faults or loads. A group test uses `group.py`. In both
-kinds of test, `invariants.py` checks Figure 3 on every message.
+A scripted test drives one server through `harness/one_server.py`. Its scenarios, such as those of
+`scenarios/vote_rules.py`, hold the rules of Figures 2 and 13. They are written so that they apply in any of
+the states in `scenarios/starting_states.py`, such as after a restart or a compaction, or with any of a
+table of requests, faults or loads. A group test uses `harness/group.py`. In both kinds of test,
+`checks/invariants.py` checks Figure 3 on every message.
 """
 
 MODULES = (

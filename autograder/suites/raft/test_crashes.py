@@ -22,6 +22,7 @@ from autograder.suites.raft.scenarios import (
     crash_points,
     follower_rules,
     full_disk,
+    later_term_replies,
     leader_rules,
     role_changes,
     term_rules,
@@ -81,7 +82,7 @@ async def test_vote_survives(cluster: Cluster) -> None:
         await vote_rules.vote_in_a_known_term(harness, restart)
     # The next leader lacks that entry, so a server that does not save its log yet can follow it too.
     harness.log = Peer()
-    await term_rules.later_term_in_a_reply(harness, AppendEntries, restart=True)
+    await later_term_replies.to_heartbeat_before_restart(harness)
 
 
 @points(3)

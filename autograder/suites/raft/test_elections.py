@@ -19,8 +19,14 @@ from autograder.suites.raft.harness.timing import (
     REACTION_TIME,
     REPLY_LIMIT,
 )
-from autograder.suites.raft.harness.wire import AppendEntries, Reply, Request, RequestVote, Vote
-from autograder.suites.raft.scenarios import role_changes, task_races, term_rules, vote_rules
+from autograder.suites.raft.harness.wire import AppendEntries, Reply, RequestVote, Vote
+from autograder.suites.raft.scenarios import (
+    later_term_replies,
+    role_changes,
+    task_races,
+    term_rules,
+    vote_rules,
+)
 from autograder.suites.raft.scenarios.stale_replies import stale_replies
 from autograder.suites.raft.scenarios.starting_states import nothing
 from autograder.suites.raft.scenarios.term_rules import (
@@ -342,12 +348,12 @@ async def test_leader_hears_of_a_later_term(cluster: Cluster) -> None:
     """§5.1: a later term in any request or reply makes a server a follower whose election timer runs."""
     harness = await start(cluster)
     await term_rules.later_terms(harness, ELECTION_REQUESTS)
-    kinds: dict[str, type[Request]] = {
-        "reply to RequestVote": RequestVote,
-        "reply to a heartbeat": AppendEntries,
+    replies = {
+        "reply to RequestVote": later_term_replies.to_vote_request,
+        "reply to a heartbeat": later_term_replies.to_heartbeat,
     }
-    for kind in cases(cluster, kinds):
-        await term_rules.later_term_in_a_reply(harness, kind)
+    for scenario in cases(cluster, replies):
+        await scenario(harness)
     await term_rules.no_old_timer_remains(harness, ELECTION_REQUESTS["heartbeat"])
     await task_races.later_term_at_any_turn(harness, task_races.ELECTION_RACES)
 

@@ -5,11 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.harness.exchanges import (
-    exchanges,
-    missed_reset,
-    start_of_leadership,
-)
+from autograder.suites.raft.explanations.evidence import missed_reset, start_of_leadership
+from autograder.suites.raft.harness.exchanges import exchanges
 from autograder.suites.raft.harness.group import REQUEST_TYPES, start
 from autograder.testkit import Cluster, enforces, points
 

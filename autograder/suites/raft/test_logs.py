@@ -25,6 +25,7 @@ from autograder.suites.raft.harness.timing import (
 from autograder.suites.raft.harness.wire import Appended, AppendEntries, Entry, Reply, RequestVote
 from autograder.suites.raft.scenarios import (
     follower_rules,
+    later_term_replies,
     leader_rules,
     role_changes,
     task_races,
@@ -129,7 +130,7 @@ async def _terms_with_entries(cluster: Cluster) -> None:
     await harness.extend("a", "b", commit=2)
     await term_rules.all_term_rules(harness, term_rules.LOG_REQUESTS)
     for command in cases(cluster, {"reply to a new entry": "x"}):
-        await term_rules.later_term_in_a_reply(harness, AppendEntries, command)
+        await later_term_replies.to_new_entry(harness, command)
     await task_races.later_term_at_any_turn(harness, task_races.LOG_RACES)
     await term_rules.entries_keep_it_quiet(harness)
     mismatch = term_rules.LOG_REQUESTS["AppendEntries after a gap"]
@@ -399,7 +400,7 @@ async def _one_late_reply(cluster: Cluster) -> None:
     [request] = first()
     cluster.injected("n2's reply about 'x' is delayed until after 'y' is submitted")
     harness.reply(request, Appended(request.body.term, True))
-    await asyncio.sleep(COMMIT_LIMIT)  # `invariants.py` fails the run if it applies "y" now
+    await asyncio.sleep(COMMIT_LIMIT)  # `checks/invariants.py` fails the run if it applies "y" now
     await harness.must_apply("x")
     harness.responder = agree
     await harness.must_apply("x", "y")

@@ -23,6 +23,7 @@ from autograder.suites.raft.scenarios import (
     crash_points,
     follower_rules,
     full_disk,
+    later_term_replies,
     leader_rules,
     role_changes,
     task_races,
@@ -273,8 +274,9 @@ async def _terms_with_snapshots(cluster: Cluster) -> None:
     await harness.compact()
     await term_rules.all_term_rules(harness, SNAPSHOT_REQUESTS)
     await term_rules.candidate_steps_down(harness, SNAPSHOT_REQUESTS)
-    for kind in cases(cluster, {"reply to InstallSnapshot": InstallSnapshot}):
-        await term_rules.later_term_in_a_reply(harness, kind, restart=True)
+    replies = {"reply to InstallSnapshot": later_term_replies.to_snapshot_before_restart}
+    for scenario in cases(cluster, replies):
+        await scenario(harness)
     await task_races.later_term_at_any_turn(harness, task_races.SNAPSHOT_RACES)
 
 

@@ -3,6 +3,14 @@
 It observes every message that the servers send and every entry that they apply. A server's report
 that it has applied an entry is not trusted: a majority must first have sent or acknowledged that
 entry.
+
+No message shows a whole log, so the checker builds one tree from all logs. Each entry is identified by its
+*place*, a pair of index and term, and points to the entry before it. For example:
+
+    (0, 0) <- (1, 1) <- (2, 1)             from the leader of term 1
+                     <- (2, 3) <- (3, 3)   from the leader of term 3, which lacked (2, 1)
+
+A server that acknowledges (3, 3) thereby *holds* (2, 3) and (1, 1) too, but not (2, 1).
 """
 
 from __future__ import annotations
@@ -13,35 +21,32 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.livelock import LivelockDetector
+from autograder.suites.raft.explanations.evidence import last_replies
 from autograder.suites.raft.harness import wire
-from autograder.suites.raft.harness.exchanges import Exchange, exchanges, last_replies
+from autograder.suites.raft.harness.exchanges import Exchange, exchanges
 from autograder.suites.raft.harness.wire import (
-    Appended,
     AppendEntries,
-    Installed,
     InstallSnapshot,
     Reply,
     Request,
+    RequestOrReply,
     RequestVote,
     Vote,
+    accepted,
 )
-from autograder.suites.support.explanations.causes import cites
-from autograder.testkit import Cluster, Event, Message, NodeFault, Violation
+from autograder.testkit import (
+    Cluster,
+    Event,
+    Message,
+    NodeFault,
+    Violation,
+)
 
 Place = tuple[int, int]  # an index and a term, which identify an entry in all logs
 _LOG_START: Place = (0, 0)
 _STATE_MACHINE_SAFETY = "State Machine Safety (§5.4.3)"
-# The failures that a server can cause by staying in its old term. None of them is about safety.
-_OLD_TERM_EFFECTS = (
-    req.ADOPTS_TERM,
-    req.REJECTS_OLD_TERM,
-    req.FOLLOWS,
-    req.ELECTS_LEADER,
-    req.ALL_APPLY,
-)
 _EMPTY_MACHINE = "\nSince it last started, it had called neither `restore` nor `apply`."
 
 
@@ -96,40 +101,6 @@ class Figure3:
         """The latest term in which a server has acted as the leader, and that server's ID."""
         return (self._term, self._leaders[self._term]) if self._term else None
 
-    def find_cause(self, symptom: Exception) -> Violation | None:
-        """Explain a failure by an applied no-op or a reply with an old term, for `Trace.diagnoses`.
-
-        Neither fails a run by itself, so they must not hide an unrelated failure.
-        """
-        if (record := record_of(symptom)) is None:
-            return None
-        is_about_apply = record.details.get("action") == "applied"
-        for event in self._cluster.trace.events if is_about_apply else ():
-            report = event.notification
-            if report[3:] == [None]:
-                return req.SKIPS_NO_OPS.broken(
-                    f"{event.node} called `apply` with the command None for entry {report[1]}",
-                    at_fault=event.node,
-                    details={"index": report[1], "action": "applied"},
-                    moment=event.now,
-                )
-        is_uncounted = not self._lenient and cites(symptom, req.COMMITS_BY_MAJORITY)
-        is_effect = is_uncounted or cites(symptom, *_OLD_TERM_EFFECTS)
-        for each in exchanges(self._cluster) if is_effect else ():
-            if each.reply and wire.has_old_term(each.reply, each.request):
-                mistake = (
-                    f"§5.1: at {each.replied / 1e6:.4f} s, {each.dest} {each}; expected term "
-                    f"{each.request.term} in the reply, because a server adopts a later term before it "
-                    "handles the request"
-                )
-                return req.ADOPTS_TERM.broken(
-                    mistake_then_symptom(mistake, symptom),
-                    at_fault=each.dest,
-                    details={"action": "old_term_reply"},
-                    moment=each.replied,
-                )
-        return None
-
     def _on_event(self, event: Event) -> None:
         try:
             if event.kind == "send" and event.node in self.machines and event.message is not None:
@@ -152,7 +123,7 @@ class Figure3:
 
     # ---- messages --------------------------------------------------------------------------------
 
-    def _on_send(self, message: Message, body: Request | Reply) -> None:
+    def _on_send(self, message: Message, body: RequestOrReply) -> None:
         now = self._cluster.engine.now
         if isinstance(body, Request):
             self._requests[message.src, message.msg_id] = _SentRequest(message.dest, body, now)
@@ -177,9 +148,8 @@ class Figure3:
             self._record_holder(leader, sent.last)
 
     def _on_reply(self, server: str, request: Request, reply: Reply) -> None:
-        stored = isinstance(reply, Installed) or (isinstance(reply, Appended) and reply.success)
         counts = reply.term <= request.term if self._lenient else reply.term == request.term
-        if stored and counts and not isinstance(request, RequestVote):
+        if accepted(reply) and counts and not isinstance(request, RequestVote):
             self._record_holder(server, request.last)
 
     def _check_leader(self, server: str, term: int) -> None:
@@ -190,7 +160,10 @@ class Figure3:
         self.last_led[server] = self._cluster.engine.now
 
     def _two_leaders(self, term: int, first: str, second: str) -> Violation:
-        """Describe two leaders of one term, beginning with the server at fault."""
+        """Describe two leaders of one term, beginning with the server at fault.
+
+        If both had a majority, some server voted twice. Otherwise, the one with fewer votes is at fault.
+        """
         votes = {each: {each, *self._voters.get((term, each), ())} for each in (second, first)}
         weaker, other = sorted(votes, key=lambda leader: len(votes[leader]))
         both = f"both sent requests as the leader of term {term}"
@@ -213,6 +186,7 @@ class Figure3:
         )
 
     def _check_log_matching(self, leader: str, sent: AppendEntries) -> None:
+        """Add a request's entries to the tree, where a place has one command and one predecessor."""
         before = sent.prev_log_index, sent.prev_log_term
         for entry in sent.entries:
             place = before[0] + 1, entry.term
@@ -241,13 +215,13 @@ class Figure3:
         index, term = place[0], sent.term
         if index not in self.applied or term <= self._applied_in[index]:
             return
-        applied = self.applied[index]
-        if applied[0] != place[1]:
+        applied_term, applied_command = self.applied[index]
+        if applied_term != place[1]:
             raise req.LEADER_HAS_COMMITTED.broken(
                 f"Leader Completeness (§5.4): {leader} is the leader of term {term}, and its entry "
                 f"{index} is {_describe_command(self._entries[place])} of term {place[1]}; expected "
-                f"{short(applied[1])} of term {applied[0]}, which {self._first_applier[index]} had applied "
-                f"at that index\n{leader} sent {wire.describe_request(sent)}.",
+                f"{short(applied_command)} of term {applied_term}, which {self._first_applier[index]} "
+                f"had applied at that index\n{leader} sent {wire.describe_request(sent)}.",
                 involved=[leader, self._first_applier[index]],
                 details={"index": index, "led": term, "action": "append_entries"},
             )
@@ -263,6 +237,7 @@ class Figure3:
     # ---- state machines --------------------------------------------------------------------------
 
     def _on_report(self, server: str, report: list[Any]) -> None:
+        """Check a call of `apply` or `restore`, which `apps/member.py` has reported."""
         machine = self.machines[server]
         match report:
             case ["applied", int(index), int(term), command]:
@@ -289,15 +264,15 @@ class Figure3:
             )
 
     def _check_apply(self, server: str, index: int, term: int, command: Any) -> None:
-        first = self.applied.setdefault(index, (term, command))
+        first_term, first_command = self.applied.setdefault(index, (term, command))
         applier = self._first_applier.setdefault(index, server)
         self._applied_in.setdefault(index, self._term)
         if index in self._skipped:
             raise self._command_and_none(index, *self._skipped[index])
-        if first != (term, command):
+        if (first_term, first_command) != (term, command):
             raise req.SAME_COMMANDS.broken(
                 f"{_STATE_MACHINE_SAFETY}: {server} applied {short(command)} of term {term} at index "
-                f"{index}, where {applier} had applied {short(first[1])} of term {first[0]}",
+                f"{index}, where {applier} had applied {short(first_command)} of term {first_term}",
                 involved=[server, applier],
                 details={"index": index, "action": "applied"},
             )
@@ -330,7 +305,7 @@ class Figure3:
 
     def _has_wrong_term(self, index: int, term: int) -> bool:
         """Return whether leaders sent the command that was applied at an index only with other terms."""
-        command = self.applied[index][1]
+        _, command = self.applied[index]
         sent = (each for place, each in self._entries.items() if place[0] == index)
         return (index, term) not in self._entries and command in sent
 
@@ -345,7 +320,8 @@ class Figure3:
         """Describe an index at which one server applied a command and `skipper` applied none.
 
         `skipper` is at fault if its own entry there has a command. The entry that it applied next,
-        `following`, determines that entry.
+        `following`, determines that entry: if it applied (5, 2) right after (3, 1), its entry 4 is the
+        predecessor of (5, 2) in the tree.
         """
         place = following
         while place[0] > index and place in self._previous:
@@ -407,16 +383,21 @@ class ScriptedFigure3(Figure3):
     def _check_committed(self, server: str, index: int, term: int) -> None:
         if not self._peers:
             return
-        if self._term > self._scripted_term:
+        if self._term > self._scripted_term:  # the real server is the latest leader
             super()._check_committed(server, index, term)
             return
         holders = self._holders.get((index, term), ())
         if (index, term) in self._entries and 2 * len(holders) > len(self.machines):
             return
-        applied = self.applied[index][1]
+        raise self._uncommitted_on_follower(server, index, term)
+
+    def _uncommitted_on_follower(self, server: str, index: int, term: int) -> Violation:
+        """Describe an entry that the server applied although no scripted leader had committed it."""
+        _, applied = self.applied[index]
         inputs = (e for e in reversed(self._cluster.trace.events) if e.kind in ("ask", "deliver"))
-        if next((e.calls("submit") for e in inputs if e.node == server), False):
-            raise req.ONLY_LEADER_APPENDS.broken(
+        last_input = next((event for event in inputs if event.node == server), None)
+        if last_input and last_input.calls("submit"):
+            return req.ONLY_LEADER_APPENDS.broken(
                 f"{server} was not the leader, but `submit` made it apply {short(applied)}",
                 details={"index": index, "action": "applied"},
             )
@@ -432,7 +413,7 @@ class ScriptedFigure3(Figure3):
         else:
             unmet = req.TRUE_PLACE if self._has_wrong_term(index, term) else req.SAME_COMMANDS
             event += f"; for that index, leaders have sent {sent or 'no entry'}"
-        raise unmet.broken(event, details={"index": index, "action": "applied"})
+        return unmet.broken(event, details={"index": index, "action": "applied"})
 
 
 def _describe_command(command: Any) -> str:
@@ -478,3 +459,18 @@ class Machine:
                 involved=[server],
                 details={"index": index, "action": "restored"},
             ) from None
+
+
+class Figure3WithoutMajorities(Figure3):
+    """The checker without its counts of servers, which assume a fixed configuration."""
+
+    def _check_committed(self, server: str, index: int, term: int) -> None:
+        pass
+
+    def _two_leaders(self, term: int, first: str, second: str) -> Violation:
+        return req.ONE_LEADER.broken(
+            f"Election Safety (§5.2): {first} and {second} both sent requests as the leader of "
+            f"term {term}",
+            involved=[first, second],
+            details={"led": term},
+        )

@@ -1,4 +1,7 @@
-"""The events behind the failure of a scripted test, selected by the requirement that it cites."""
+"""The events that a failure message quotes.
+
+`add_evidence` selects them for a scripted test, by the requirement that its failure cites.
+"""
 
 from __future__ import annotations
 
@@ -12,19 +15,15 @@ from autograder.base.wording import counted
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import cited_requirement, record_of
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.harness.exchanges import (
-    Exchange,
-    exchanges,
-    last_replies,
-    missed_reset,
-    start_of_leadership,
-)
-from autograder.suites.raft.harness.scripted_peers import accepted, agreed
-from autograder.suites.raft.harness.timing import APPLY_LIMIT
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.harness.exchanges import Exchange, exchanges
+from autograder.suites.raft.harness.timing import APPLY_LIMIT, MAX_HEARTBEAT_GAP
 from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
     RequestVote,
+    accepted,
+    agreed,
     describe_request,
 )
 from autograder.testkit import Cluster, Failure, Kind, Violation
@@ -222,3 +221,47 @@ def _last_requests(
         f"{replies}\nn1 sent its last requests to {last.dest} at {times} s, and the test "
         f"ended at {cluster.now:.3f} s."
     ), max(each.returned for each in sent) or None
+
+
+def start_of_leadership(calls: Sequence[Exchange], term: int) -> int | None:
+    """Return the time of the first request from the leader of a term, if it has sent one."""
+    own = (each for each in calls if not isinstance(each.request, wire.RequestVote))
+    return next((each.sent for each in own if each.request.term == term), None)
+
+
+def missed_reset(calls: Sequence[Exchange], server: str, election: int) -> tuple[str, int] | None:
+    """Find the request, shortly before an election, that should have restarted a server's timer.
+
+    That is a request from the leader of its term, or one for a vote that it granted.
+    """
+    arrivals = [
+        each.arrived
+        for each in calls
+        if each.dest == server and 0 <= election - each.replied <= MAX_HEARTBEAT_GAP * 1e6
+        if each.reply and each.reply.term == each.request.term
+        if not isinstance(each.reply, wire.Vote) or each.reply.vote_granted
+    ]
+    return (server, max(arrivals)) if arrivals else None
+
+
+def last_replies(calls: Sequence[Exchange], term: int = 0) -> str:
+    """Return lines on the last reply that arrived from each peer, with the latest first.
+
+    A reply to a request from before the caller's `term` is dated, because state that was kept from
+    an earlier term has the same symptom as a late reply.
+    """
+    last = {each.dest: each for each in sorted(calls, key=lambda each: each.returned)}
+    first = next((each for each in calls if each.request.term == term), None)
+    peers: dict[tuple[str, str], list[str]] = {}  # by the text before and after their names
+    for each in sorted(last.values(), key=lambda each: -each.returned):
+        text = ("", f" last {each}") if each.returned else ("No reply has arrived from ", "")
+        if first and each.returned and each.request.term < term:
+            order = "before" if each.returned < first.sent else "after"
+            role = "a candidate" if isinstance(first.request, wire.RequestVote) else "the leader"
+            when = f"{order} {each.src} became {role} in term {term}"
+            reply = f"{each.reply or 'an error'}, to a request of term {each.request.term}"
+            text = "The last reply from ", f" arrived {when}: {reply}"
+        peers.setdefault(text, []).append(each.dest)
+    return "".join(
+        f"\n{start}{', '.join(sorted(names))}{end}." for (start, end), names in peers.items()
+    )

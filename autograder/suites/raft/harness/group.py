@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
+from functools import partial
 from typing import Any, NamedTuple, TypeVar
 
 from autograder.base.catalog import SUITES
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.checks.invariants import Figure3
+from autograder.suites.raft.checks.invariants import Figure3, Figure3WithoutMajorities
+from autograder.suites.raft.explanations.causes import find_cause
 from autograder.suites.raft.harness import wire
 from autograder.suites.raft.harness.exchanges import exchanges
 from autograder.suites.raft.harness.timing import APPLY_LIMIT, ELECTION_LIMIT, LOSSY_ELECTION_LIMIT
@@ -63,7 +65,7 @@ class Group:
         self.cluster = cluster
         self.servers: list[Member] = []
         self.invariants = self._checker(cluster, ids, lenient=lenient)
-        cluster.trace.diagnoses.append(self.invariants.find_cause)
+        cluster.trace.diagnoses.append(partial(find_cause, cluster, lenient=lenient))
         self.unreachable: set[Member] = set()  # the servers that the test does not wait for
         self._random_faults = ExitStack()
 
@@ -287,21 +289,6 @@ class Group:
                 yield event.message
 
 
-class _WithoutMajorities(Figure3):
-    """The checker without its counts of servers, which assume a fixed configuration."""
-
-    def _check_committed(self, server: str, index: int, term: int) -> None:
-        pass
-
-    def _two_leaders(self, term: int, first: str, second: str) -> Violation:
-        return req.ONE_LEADER.broken(
-            f"Election Safety (§5.2): {first} and {second} both sent requests as the leader of "
-            f"term {term}",
-            involved=[first, second],
-            details={"led": term},
-        )
-
-
 class ChangingGroup(Group):
     """A `Group` whose membership may change, so its checks do not count majorities.
 
@@ -309,7 +296,7 @@ class ChangingGroup(Group):
         spares: The servers outside the configuration. Nothing waits for them.
     """
 
-    _checker = _WithoutMajorities
+    _checker = Figure3WithoutMajorities
     spares: list[Member]
 
     def set_members(self, *servers: Member) -> None:

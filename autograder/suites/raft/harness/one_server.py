@@ -24,13 +24,7 @@ from autograder.suites.raft.harness import wire
 from autograder.suites.raft.harness.exchanges import exchanges
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.group import MEMBER, RAFT, ServerStatus
-from autograder.suites.raft.harness.scripted_peers import (
-    Responder,
-    ScriptedPeers,
-    accepted,
-    agree,
-    silence,
-)
+from autograder.suites.raft.harness.scripted_peers import Responder, ScriptedPeers, agree, silence
 from autograder.suites.raft.harness.timing import (
     APPLY_LIMIT,
     ELECTION_LIMIT,
@@ -45,6 +39,7 @@ from autograder.suites.raft.harness.wire import (
     Request,
     RequestVote,
     Vote,
+    accepted,
     describe_entry,
 )
 from autograder.testkit import Cluster, Event, Requirement, Violation

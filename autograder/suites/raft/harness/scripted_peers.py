@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
+from functools import partial
 from itertools import pairwise
 from typing import Any, NamedTuple, TypeVar, Unpack
 
@@ -14,6 +15,7 @@ from autograder.cluster.client import Client
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.invariants import ScriptedFigure3
+from autograder.suites.raft.explanations.causes import find_cause
 from autograder.suites.raft.harness import wire
 from autograder.suites.raft.harness.exchanges import Exchange, exchanges
 from autograder.suites.raft.harness.timing import (
@@ -29,26 +31,27 @@ from autograder.suites.raft.harness.timing import (
 from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
-    Body,
     Installed,
     InstallSnapshot,
     Reply,
     Request,
     RequestVote,
+    RpcBody,
     Vote,
+    agreed,
 )
 from autograder.testkit import Cluster, Member, Message, Requirement, Violation
 from labs.node import NotSupported, RPCError
 
-BodyT = TypeVar("BodyT", bound=Body)
+BodyT = TypeVar("BodyT", bound=RpcBody)
 
-_REPLY_TYPES: dict[type[Body], type[Body]] = {
+_REPLY_TYPES: dict[type[RpcBody], type[RpcBody]] = {
     RequestVote: Vote,
     AppendEntries: Appended,
     InstallSnapshot: Installed,
 }
 # The requirement that a server misses if it sends no request of a type.
-SENDS: dict[type[Body], Requirement] = {
+SENDS: dict[type[RpcBody], Requirement] = {
     RequestVote: req.STARTS_ELECTION,
     AppendEntries: req.WINS,
     InstallSnapshot: req.SENDS_SNAPSHOT,
@@ -119,7 +122,8 @@ class ScriptedPeers:
         self._replied_in = 0  # the highest term in the server's replies
         self._voters: dict[int, set[str]] = {}  # the peers that voted for the server, by term
         self._clients = {peer: Client(cluster, peer) for peer in self.peers}
-        cluster.trace.diagnoses.append(ScriptedFigure3(cluster, "n1", self.peers).find_cause)
+        self.invariants = ScriptedFigure3(cluster, "n1", self.peers)
+        cluster.trace.diagnoses.append(partial(find_cause, cluster, lenient=True))
         for peer in self.peers:
             cluster.attach(peer, self._on_message)
             cluster.trace.names[peer] = "scripted peer"
@@ -307,7 +311,7 @@ class ScriptedPeers:
                 return next(e for e in exchanges(self.cluster) if e.request == request.body)
         return None
 
-    def requests(self, type: type[Body], since: int = 0) -> list[ReceivedRequest]:
+    def requests(self, type: type[RpcBody], since: int = 0) -> list[ReceivedRequest]:
         """Return the requests of this type in `received[since:]`."""
         return [request for request in self.received[since:] if isinstance(request.body, type)]
 
@@ -342,17 +346,7 @@ async def attempt(asking: Awaitable[object]) -> bool:
     return agreed(answer)
 
 
-def agreed(reply: object) -> bool:
-    """Return whether a reply grants a vote or accepts entries."""
-    return bool(getattr(reply, "vote_granted", False) or getattr(reply, "success", False))
-
-
-def accepted(reply: Reply) -> bool:
-    """Return whether a reply in the request's own term accepts entries or a snapshot."""
-    return isinstance(reply, Installed) or (isinstance(reply, Appended) and reply.success)
-
-
-def as_dict(body: Body) -> dict[str, Any]:
+def as_dict(body: RpcBody) -> dict[str, Any]:
     """Convert a message body to its JSON form."""
     result: dict[str, Any] = msgspec.to_builtins(body)
     return result

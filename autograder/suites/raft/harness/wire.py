@@ -17,11 +17,11 @@ class Entry(msgspec.Struct, frozen=True):
     command: Any
 
 
-class Body(msgspec.Struct, frozen=True, tag_field="type", omit_defaults=False):
+class RpcBody(msgspec.Struct, frozen=True, tag_field="type", omit_defaults=False):
     """The base class of Raft's requests and replies."""
 
 
-class RequestVote(Body, frozen=True, tag="request_vote"):
+class RequestVote(RpcBody, frozen=True, tag="request_vote"):
     """A candidate's request for a vote."""
 
     term: int
@@ -30,14 +30,14 @@ class RequestVote(Body, frozen=True, tag="request_vote"):
     last_log_term: int = 0
 
 
-class Vote(Body, frozen=True, tag="vote"):
+class Vote(RpcBody, frozen=True, tag="vote"):
     """The reply to `RequestVote`."""
 
     term: int
     vote_granted: bool
 
 
-class AppendEntries(Body, frozen=True, tag="append_entries"):
+class AppendEntries(RpcBody, frozen=True, tag="append_entries"):
     """A leader's request to append entries. Without entries, it is a heartbeat."""
 
     term: int
@@ -54,7 +54,7 @@ class AppendEntries(Body, frozen=True, tag="append_entries"):
         return index, self.entries[-1].term if self.entries else self.prev_log_term
 
 
-class Appended(Body, frozen=True, tag="appended"):
+class Appended(RpcBody, frozen=True, tag="appended"):
     """The reply to `AppendEntries`."""
 
     term: int
@@ -62,7 +62,7 @@ class Appended(Body, frozen=True, tag="appended"):
     next_index: int = 0
 
 
-class InstallSnapshot(Body, frozen=True, tag="install_snapshot"):
+class InstallSnapshot(RpcBody, frozen=True, tag="install_snapshot"):
     """A leader's request to install its snapshot."""
 
     term: int
@@ -77,7 +77,7 @@ class InstallSnapshot(Body, frozen=True, tag="install_snapshot"):
         return self.last_included_index, self.last_included_term
 
 
-class Installed(Body, frozen=True, tag="installed"):
+class Installed(RpcBody, frozen=True, tag="installed"):
     """The reply to `InstallSnapshot`."""
 
     term: int
@@ -85,6 +85,7 @@ class Installed(Body, frozen=True, tag="installed"):
 
 Request = RequestVote | AppendEntries | InstallSnapshot
 Reply = Vote | Appended | Installed
+RequestOrReply = Request | Reply
 _TYPES = {
     struct.__struct_config__.tag
     for struct in (RequestVote, Vote, AppendEntries, Appended, InstallSnapshot, Installed)
@@ -94,13 +95,13 @@ _TYPES = {
 class Envelope(msgspec.Struct):
     """A message with a Raft request or reply as its body."""
 
-    body: Request | Reply
+    body: RequestOrReply
 
 
 _decode = msgspec.json.Decoder(Envelope).decode
 
 
-def read(message: Message) -> Request | Reply | None:
+def read(message: Message) -> RequestOrReply | None:
     """Decode the body of a Raft message, or return None if the message has another type.
 
     Raises:
@@ -116,7 +117,7 @@ def read(message: Message) -> Request | Reply | None:
         ) from None
 
 
-def has_old_term(reply: Request | Reply, request: Request | Reply) -> bool:
+def has_old_term(reply: RequestOrReply, request: RequestOrReply) -> bool:
     """Return whether a reply shows that its sender did not adopt the request's term (§5.1)."""
     # A server that knows a leader may disregard a candidate and its term (§6).
     disregarded = isinstance(reply, Vote) and not reply.vote_granted
@@ -145,3 +146,13 @@ def describe_request(request: Request) -> str:
     if isinstance(request, InstallSnapshot):
         return f"{name} up to {describe_entry(request.last)}"
     return name
+
+
+def agreed(reply: object) -> bool:
+    """Return whether a reply grants a vote or accepts entries."""
+    return bool(getattr(reply, "vote_granted", False) or getattr(reply, "success", False))
+
+
+def accepted(reply: Reply) -> bool:
+    """Return whether a reply in the request's own term accepts entries or a snapshot."""
+    return isinstance(reply, Installed) or (isinstance(reply, Appended) and reply.success)

@@ -1,4 +1,4 @@
-"""Checks that crash the server before each of its disk operations in turn."""
+"""Scenarios that crash the server before each of its disk operations in turn."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from functools import partial
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.one_server import Harness
-from autograder.suites.raft.harness.scripted_peers import accepted, agreed, attempt
+from autograder.suites.raft.harness.scripted_peers import attempt
 from autograder.suites.raft.harness.timing import MAX_ELECTION_TIMEOUT
 from autograder.suites.raft.harness.wire import (
     Entry,
@@ -18,6 +18,8 @@ from autograder.suites.raft.harness.wire import (
     Request,
     RequestVote,
     Vote,
+    accepted,
+    agreed,
 )
 from autograder.suites.raft.scenarios.term_rules import RequestBuilder
 from autograder.testkit import DIE, GO, Cluster, CrashDecision, FileAccess

@@ -1,4 +1,4 @@
-"""Checks of a follower's rules for `AppendEntries` (Figure 2) and `InstallSnapshot` (Figure 13)."""
+"""Scenarios for a follower's rules for `AppendEntries` (Figure 2) and `InstallSnapshot` (Figure 13)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Checks of rule 6 on a full disk, for each event that makes a server write."""
+"""Scenarios for rule 6 on a full disk, for each event that makes a server write."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.one_server import Harness
-from autograder.suites.raft.harness.scripted_peers import accepted, agree, agreed, silence
+from autograder.suites.raft.harness.scripted_peers import agree, silence
 from autograder.suites.raft.harness.timing import MAX_ELECTION_TIMEOUT, MAX_HEARTBEAT_GAP
 from autograder.suites.raft.harness.wire import (
     Appended,
@@ -23,6 +23,8 @@ from autograder.suites.raft.harness.wire import (
     Reply,
     Request,
     RequestVote,
+    accepted,
+    agreed,
     describe_entry,
 )
 from autograder.suites.raft.scenarios.leader_rules import must_converge

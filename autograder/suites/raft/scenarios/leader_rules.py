@@ -1,4 +1,4 @@
-"""Checks of a leader's rules (§5.3, §5.4.2, §7) against followers that keep real logs.
+"""Scenarios for a leader's rules (§5.3, §5.4.2, §7) against followers that keep real logs.
 
 A correct leader may step down when no majority replies to it. It is then elected again.
 """

@@ -1,4 +1,4 @@
-"""Checks that a server keeps its vote however it leaves its role within a term (§5.2).
+"""Scenarios in which a server must keep its vote, however it leaves its role within a term (§5.2).
 
 In the paper, only a candidate does that: it wins, or hears from the winner. Other designs add more
 ways, such as a leader that steps down without a majority, or a pre-vote phase. The checks cannot see

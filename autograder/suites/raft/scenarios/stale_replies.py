@@ -1,4 +1,4 @@
-"""Checks of replies that arrive after the term of their request has ended (§5.1)."""
+"""Scenarios for replies that arrive after the term of their request has ended (§5.1)."""
 
 from __future__ import annotations
 

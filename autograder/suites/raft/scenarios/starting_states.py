@@ -1,7 +1,7 @@
-"""The states in which the checks of `*_scenarios.py` begin, grouped by the lab step that introduces them.
+"""The states in which the scripted scenarios begin, grouped by the lab step that introduces them.
 
 A student must be able to pass a step's tests before beginning the next step. The tests of step 2
-therefore use no disk, and steps 3 and 4 repeat the earlier checks in their own states.
+therefore use no disk, and steps 3 and 4 repeat the earlier scenarios in their own states.
 """
 
 from __future__ import annotations

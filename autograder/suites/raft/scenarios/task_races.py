@@ -1,4 +1,4 @@
-"""Checks for races between a server's tasks.
+"""Scenarios for races between a server's tasks.
 
 An event spawns or wakes a task, and a message arrives a few turns of the event loop later, perhaps
 before that task runs. A task that does not check the term again then acts in a term that it has not won.
@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.one_server import Harness
-from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, accepted, agree, agreed
+from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, agree
 from autograder.suites.raft.harness.timing import (
     APPLY_LIMIT,
     ARRIVAL_WINDOW,
@@ -30,6 +30,8 @@ from autograder.suites.raft.harness.wire import (
     Reply,
     Request,
     RequestVote,
+    accepted,
+    agreed,
 )
 from autograder.suites.raft.scenarios.term_rules import (
     ELECTION_REQUESTS,

@@ -1,4 +1,4 @@
-"""Checks of the rules for terms and timers (§5.1, §5.2), for each role and each kind of message."""
+"""Scenarios for the rules for terms and timers (§5.1, §5.2), for each role and each kind of message."""
 
 from __future__ import annotations
 
@@ -11,13 +11,6 @@ from autograder.suites.raft.harness.exchanges import Exchange
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.group import unexpected_status
 from autograder.suites.raft.harness.one_server import Harness
-from autograder.suites.raft.harness.scripted_peers import (
-    SENDS,
-    ReceivedRequest,
-    accepted,
-    agreed,
-    refuse,
-)
 from autograder.suites.raft.harness.timing import (
     HEARTBEAT_INTERVAL,
     MAX_ELECTION_TIMEOUT,
@@ -27,15 +20,14 @@ from autograder.suites.raft.harness.timing import (
 from autograder.suites.raft.harness.wire import (
     AppendEntries,
     Entry,
-    InstallSnapshot,
-    Reply,
     Request,
     RequestVote,
     Vote,
+    accepted,
+    agreed,
     describe_entry,
 )
 from autograder.testkit import Requirement, Violation, cases
-from labs.node import RPCError
 
 # builds n3's request from the server's log and a term
 RequestBuilder = Callable[[Peer, int], Request]
@@ -136,7 +128,7 @@ async def later_terms(harness: Harness, requests: Requests) -> None:
                 )
             if become is become_candidate:
                 await _grant_old_requests(harness, old)
-            await _must_step_down(harness, request.term, event)
+            await must_step_down(harness, request.term, event)
             if harness.log.commands:
                 await must_reject_commands(harness, event)
             if become is not become_follower:
@@ -160,80 +152,13 @@ async def _grant_old_requests(harness: Harness, term: int) -> None:
     await asyncio.sleep(REACTION_TIME)
 
 
-async def _must_step_down(harness: Harness, term: int, event: str) -> None:
+async def must_step_down(harness: Harness, term: int, event: str) -> None:
+    """Check that the server is not the leader, and has at least this term."""
     status = await harness.status()
     stepped_down = status.term >= term and not status.leads
     if not stepped_down:
         unmet = req.ADOPTS_TERM if status.term < term else req.LEADS_BY_MAJORITY
         raise unmet.broken(f"{event}; now n1 reports {status}; expected a follower in term {term}")
-
-
-async def later_term_in_a_reply(
-    harness: Harness, kind: type[Request], command: str = "", restart: bool = False
-) -> None:
-    """Check that one peer's reply with a later term makes the server a follower whose timer runs.
-
-    Args:
-        harness: For `InstallSnapshot`, the server must have a snapshot.
-        kind: The request that n3 answers with the later term.
-        command: If given, it is submitted, and only the request that carries it gets the later term.
-        restart: Whether the term must survive a restart once the server has used it in a reply.
-    """
-    old, acknowledged = await harness.extend(), harness.log.last[0]
-    follow = harness.follow(n3=Peer()) if kind is InstallSnapshot else harness.follow()
-    answered: list[Reply] = []
-
-    def n3_is_ahead(request: ReceivedRequest) -> Reply | RPCError | None:
-        body = request.body
-        entries = body.entries if isinstance(body, AppendEntries) else ()
-        chosen = isinstance(body, kind) and (not command or command in [e.command for e in entries])
-        if request.peer == "n3" and chosen and not answered and body.term > old:
-            answered.append(refuse(request, harness.next_term()))
-            return answered[0]
-        # a candidate may wait for all replies before it reads any
-        if isinstance(body, RequestVote):
-            return Vote(body.term, False)
-        return None if answered else follow(request)
-
-    if kind is RequestVote:
-        harness.responder = n3_is_ahead
-    elif kind is InstallSnapshot:
-        await harness.elect(n3_is_ahead)
-    else:
-        await harness.elect(follow)
-        # The long wait lets the leader's last election timer expire.
-        await asyncio.sleep(REACTION_TIME if command or restart else MAX_ELECTION_TIMEOUT)
-        harness.responder = n3_is_ahead
-    if command:
-        await harness.must_submit(command)
-    awaited = kind.__name__ + (f" with the submitted command {command!r}" if command else "")
-    await harness.until(
-        lambda: bool(answered),
-        MAX_ELECTION_TIMEOUT,
-        f"n1 sent n3 no {awaited}",
-        unmet=req.COMMITS if command else SENDS[kind],
-        involved=["n3"],
-    )
-    harness.stop_following()
-    await asyncio.sleep(REACTION_TIME)
-    event = f"n3 replied {answered[0]} to n1's {kind.__name__}"
-    term = answered[0].term
-    await _must_step_down(harness, term, event)
-    if kind is RequestVote:  # a server that has just been the leader may disregard candidates (§6)
-        vote = await harness.vote("n3", term, (harness.log.last[0] + 9, term - 1))
-        if not vote.vote_granted and vote.term <= term:
-            raise req.GRANTS_VOTE.broken(
-                f"{event}; then n1 replied {vote} to the first candidate of that term; expected it to "
-                "grant the vote",
-                involved=["n3"],
-            )
-    if restart:
-        await harness.vote("n3", term - 1)
-        await harness.restart()
-        await _must_step_down(harness, term, f"{event}, and n1 was restarted")
-        kept, _ = await harness.last_entry()  # a leader may send an entry before it saves it
-        harness.log = harness.log.prefix(max(kept, acknowledged))
-    await harness.must_start_election_after(term, event)
 
 
 async def starts_no_election(

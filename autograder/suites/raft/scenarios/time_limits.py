@@ -1,4 +1,4 @@
-"""Checks of a leader's time limits (rules 2 to 4), for each load and each behavior of its followers."""
+"""Scenarios for a leader's time limits (rules 2 to 4), for each load and each behavior of its followers."""
 
 from __future__ import annotations
 

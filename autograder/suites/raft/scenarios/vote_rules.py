@@ -1,4 +1,4 @@
-"""Checks of the rules for granting votes (§5.2, §5.4.1)."""
+"""Scenarios for the rules for granting votes (§5.2, §5.4.1)."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ from autograder.report.diagram_input import Scene
 from autograder.report.events.causes import earlier_cases, is_undelivered, trigger_of
 from autograder.report.events.model import DiagramEvent
 from autograder.suites.raft.harness.wire import has_old_term
-from autograder.suites.raft.pictures.diagram.history import GroupHistory, LogEntry
+from autograder.suites.raft.pictures.diagram.history import EntryPeriod, GroupHistory
 from autograder.testkit import Failure, Kind, Message
 
 _TERM = re.compile(r"\bterm (\d{1,9})\b")
@@ -78,7 +78,7 @@ def _sole_server(servers: set[str]) -> set[str]:
     return servers if len(servers) == 1 else set()
 
 
-def named_entries(group: GroupHistory, fault: Focus) -> list[LogEntry]:
+def named_entries(group: GroupHistory, fault: Focus) -> list[EntryPeriod]:
     """Return the entries that the failure names and that are still in a log at the end of the run."""
     return [
         copy

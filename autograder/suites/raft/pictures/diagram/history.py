@@ -6,19 +6,17 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from autograder.suites.raft.harness import wire
-from autograder.suites.raft.harness.wire import Entry
+from autograder.suites.raft.harness.wire import Entry, RequestOrReply
 
 MAX_INDEX = 10**9  # messages with a larger index or term are not drawn as Raft messages
 UNKNOWN = "?"  # placeholder for a command that has not appeared in any message
-Body = wire.Request | wire.Reply
 
 
 @dataclass
-class LogEntry:
-    """An entry that is inferred to be in a server's log until `end`, or to the end of the run if None.
+class EntryPeriod:
+    """A period in which an entry is inferred to be in a server's log. `end` is None if it stays.
 
-    It is `doubtful` if the server turned out to lack another entry that it had acknowledged.
+    The entry is `doubtful` if the server turned out to lack another entry that it had acknowledged.
     """
 
     server: str
@@ -71,10 +69,10 @@ class GroupHistory:
     """
 
     periods: list[TermPeriod] = field(default_factory=list)
-    entries: list[LogEntry] = field(default_factory=list)
-    copies: dict[tuple[int, int], list[LogEntry]] = field(default_factory=dict)
+    entries: list[EntryPeriod] = field(default_factory=list)
+    copies: dict[tuple[int, int], list[EntryPeriod]] = field(default_factory=dict)
     losses: list[LostEntry] = field(default_factory=list)
-    bodies: dict[int, Body] = field(default_factory=dict)
+    bodies: dict[int, RequestOrReply] = field(default_factory=dict)
     request_of: dict[int, int] = field(default_factory=dict)
     stale: set[int] = field(default_factory=set)
     servers: set[str] = field(default_factory=set)
@@ -91,6 +89,6 @@ class GroupHistory:
         }
 
 
-def _is_same_entry(held: LogEntry | None, entry: Entry) -> bool:
+def _is_same_entry(held: EntryPeriod | None, entry: Entry) -> bool:
     """Return whether two entries at the same index are equal, which their terms determine."""
     return held is not None and held.entry.term == entry.term

@@ -18,15 +18,15 @@ from autograder.suites.raft.harness.wire import (
     Entry,
     Installed,
     InstallSnapshot,
+    RequestOrReply,
     RequestVote,
     Vote,
 )
 from autograder.suites.raft.pictures.diagram.history import (
     MAX_INDEX,
     UNKNOWN,
-    Body,
+    EntryPeriod,
     GroupHistory,
-    LogEntry,
     LostEntry,
     TermPeriod,
     _is_same_entry,
@@ -39,12 +39,12 @@ class LogTracker:
 
     def __init__(self, group: GroupHistory) -> None:
         self.group = group
-        self._logs: dict[str, dict[int, LogEntry]] = {}
+        self._logs: dict[str, dict[int, EntryPeriod]] = {}
         self._doubted: dict[str, set[int]] = {}  # the indexes of each server's doubtful entries
         self._submitted: dict[tuple[str, str], int] = {}  # when each server received each command
         self._commands: dict[tuple[int, int], Any] = {}  # by index and term
         # by index, the first apply and its server
-        self._applied: dict[int, tuple[LogEntry, str]] = {}
+        self._applied: dict[int, tuple[EntryPeriod, str]] = {}
 
     def on_submit(self, now: int, server: str, command: str) -> None:
         """Record a submitted command. If the server is the leader, the entry dates from this time."""
@@ -113,9 +113,9 @@ class LogTracker:
             if (copy := self._logs[server].get(number)) and copy.doubtful:
                 self._set_doubtful(at, copy, doubtful=False)
 
-    def _set_doubtful(self, at: int, copy: LogEntry, doubtful: bool) -> None:
+    def _set_doubtful(self, at: int, copy: EntryPeriod, doubtful: bool) -> None:
         copy.end = max(at, copy.begin)
-        new = LogEntry(copy.server, copy.index, copy.entry, copy.end, doubtful=doubtful)
+        new = EntryPeriod(copy.server, copy.index, copy.entry, copy.end, doubtful=doubtful)
         self._logs[copy.server][copy.index] = new
         self.group.entries.append(new)
         self.group.copies[copy.index, copy.entry.term].append(new)
@@ -152,7 +152,7 @@ class LogTracker:
             return
         if existing is not None:
             self._delete(at, server, index)
-        log[index] = LogEntry(server, index, entry, at)
+        log[index] = EntryPeriod(server, index, entry, at)
         self.group.entries.append(log[index])
         self.group.copies.setdefault(key, []).append(log[index])
 
@@ -197,7 +197,7 @@ def infer_history(events: Sequence[Event]) -> GroupHistory:
     return reader.group
 
 
-def _decode_rpc(message: Message) -> Body | None:
+def _decode_rpc(message: Message) -> RequestOrReply | None:
     """Decode a Raft message. Return None for other messages and for implausible indexes or terms."""
     try:
         body = wire.read(message)
@@ -268,7 +268,9 @@ class TraceReader:
             case Vote(term=term, vote_granted=True):
                 self._votes.setdefault((message.dest, term), []).append(message.src)
 
-    def _on_reply(self, at: int, message: Message, request: Body, reply: Body) -> None:
+    def _on_reply(
+        self, at: int, message: Message, request: RequestOrReply, reply: RequestOrReply
+    ) -> None:
         """Update the inferred logs from a reply. `at` is the time at which its request arrived."""
         server, leader = message.src, message.dest
         match request, reply:
@@ -281,7 +283,7 @@ class TraceReader:
             case InstallSnapshot(), Installed() if reply.term == request.term:
                 self.logs.on_snapshot_installed(at, server, leader, *request.last)
 
-    def _update_term(self, now: int, server: str, body: Body) -> None:
+    def _update_term(self, now: int, server: str, body: RequestOrReply) -> None:
         """Update a server's term and role from a message that it sent."""
         last = self._periods.get(server)
         if last is not None and body.term < last.term:

@@ -19,11 +19,12 @@ from autograder.suites.raft.harness.wire import (
     Entry,
     Installed,
     InstallSnapshot,
+    RequestOrReply,
     RequestVote,
     Vote,
     has_old_term,
 )
-from autograder.suites.raft.pictures.diagram.history import UNKNOWN, Body, GroupHistory, LostEntry
+from autograder.suites.raft.pictures.diagram.history import UNKNOWN, GroupHistory, LostEntry
 from autograder.testkit import Event, Message
 
 _MAX_NAME = 24  # characters in a server's name
@@ -38,7 +39,7 @@ class Label(NamedTuple):
     text: str
 
 
-def describe_rpc(body: Body, request: Body | None, dest: str) -> Label:
+def describe_rpc(body: RequestOrReply, request: RequestOrReply | None, dest: str) -> Label:
     """Describe a message to `dest`. For a reply, `request` is its request if that is known."""
     match body:
         case RequestVote(last_log_index=index, last_log_term=term):
@@ -55,7 +56,7 @@ def describe_rpc(body: Body, request: Body | None, dest: str) -> Label:
             return _describe_reply(body, request, dest)
 
 
-def _describe_reply(body: Body, request: Body | None, dest: str) -> Label:
+def _describe_reply(body: RequestOrReply, request: RequestOrReply | None, dest: str) -> Label:
     reason = f": already in term {body.term}" if request and body.term > request.term else ""
     match body, request:
         case Vote(vote_granted=True), _:
@@ -98,7 +99,7 @@ def _describe_entries(body: AppendEntries) -> str:
     return f"{first} to {last} (last term {body.entries[-1].term})"
 
 
-def _entry_key(body: Body) -> str:
+def _entry_key(body: RequestOrReply) -> str:
     """Return the `DiagramEvent.key` of a message: `entry N` if it carries exactly one entry, else ""."""
     is_single = isinstance(body, AppendEntries) and len(body.entries) == 1
     return f"entry {body.last[0]}" if isinstance(body, AppendEntries) and is_single else ""
@@ -120,7 +121,7 @@ def _join_names(names: Sequence[str]) -> str:
 
 
 @dataclass(frozen=True)
-class Applied:
+class AppliedEntry:
     """An applied entry, with the number of servers that stored it at that time."""
 
     index: int
@@ -190,7 +191,7 @@ def _merge_applied(events: Sequence[DiagramEvent], group: GroupHistory) -> Itera
         yield first
 
 
-def _applied_entry(event: DiagramEvent, group: GroupHistory) -> Applied | None:
+def _applied_entry(event: DiagramEvent, group: GroupHistory) -> AppliedEntry | None:
     """Return the entry that an event applies, if any. Relabel the event if it restores a snapshot."""
     source = event.source
     if not isinstance(source, Event) or source.kind != "told":
@@ -198,7 +199,7 @@ def _applied_entry(event: DiagramEvent, group: GroupHistory) -> Applied | None:
     match source.notification:
         case ["applied", int(index), int(term), command]:
             holders = group.holders(index, term, event.at)
-            return Applied(index, term, format_command(command), len(holders))
+            return AppliedEntry(index, term, format_command(command), len(holders))
         case ["restored", int(index), _]:
             event.name, event.text = "restored", f"restores a snapshot up to index {index}"
     return None
@@ -210,7 +211,7 @@ def _share(count: int, total: int | None, noun: str) -> str:
     return f"{number} {noun}{'' if (total or count) == 1 else 's'}"
 
 
-def _describe_applied(entries: Sequence[Applied], servers: int | None) -> str:
+def _describe_applied(entries: Sequence[AppliedEntry], servers: int | None) -> str:
     first, last = entries[0], entries[-1]
     applied = (
         f"{first.command} ({_position(first.index, first.term)})"

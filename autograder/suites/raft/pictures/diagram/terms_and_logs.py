@@ -15,7 +15,7 @@ from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board, Cell, View
 from autograder.suites.raft.pictures.diagram.focus import Focus, named_entries
-from autograder.suites.raft.pictures.diagram.history import GroupHistory, LogEntry
+from autograder.suites.raft.pictures.diagram.history import EntryPeriod, GroupHistory
 from autograder.suites.raft.pictures.diagram.labels import format_command
 
 _COLOR_COUNT = 6  # consecutive terms get different colors
@@ -118,7 +118,7 @@ def log_board(
 
 
 def _entry_cells(
-    copy: LogEntry, lane: int, rows: RowFinder, color: str, reports_applied: bool
+    copy: EntryPeriod, lane: int, rows: RowFinder, color: str, reports_applied: bool
 ) -> Iterator[Cell]:
     """Yield the table cells that show a log entry: one until it is applied, and another afterward."""
     first, last = rows.at(copy.begin), rows.until(copy.end)

@@ -6,8 +6,13 @@ from collections.abc import Iterator, Sequence
 
 from autograder.base.sanitize import line
 from autograder.play.picture import Chip, Label, color
-from autograder.suites.raft.harness.wire import AppendEntries, InstallSnapshot, RequestVote, Vote
-from autograder.suites.raft.pictures.diagram.history import Body
+from autograder.suites.raft.harness.wire import (
+    AppendEntries,
+    InstallSnapshot,
+    RequestOrReply,
+    RequestVote,
+    Vote,
+)
 from autograder.suites.raft.pictures.diagram.labels import describe_rpc
 from autograder.suites.raft.pictures.play.logs import UNSEEN, Copy, Log
 
@@ -58,7 +63,7 @@ def _chip(copy: Copy, *, is_applied: bool) -> Chip:
     return Chip(text, f"{color(term)} {look}".strip(), f"t{term}", index, title=title)
 
 
-def label_of(body: Body, request: Body | None, dest: str) -> Label:
+def label_of(body: RequestOrReply, request: RequestOrReply | None, dest: str) -> Label:
     """Describe a message to `dest`. For a reply, `request` is its request if that is known."""
     kind, detail = describe_rpc(body, request, dest)
     match body:

@@ -12,10 +12,10 @@ from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
     InstallSnapshot,
+    RequestOrReply,
     RequestVote,
     Vote,
 )
-from autograder.suites.raft.pictures.diagram.history import Body
 from autograder.suites.raft.pictures.play import facts
 from autograder.suites.raft.pictures.play.logs import (
     Copy,
@@ -38,7 +38,7 @@ class Status(NamedTuple):
 
 
 @dataclass
-class Server:
+class ServerState:
     """The known state of a server.
 
     Attributes:
@@ -78,11 +78,11 @@ class Observer:
 
     def __init__(self, ids: Iterable[str]) -> None:
         self._known = KnownEntries()
-        self.servers = {id: Server(Log(self._known)) for id in ids}
+        self.servers = {id: ServerState(Log(self._known)) for id in ids}
         self.majority = len(self.servers) // 2 + 1
         self.latest_win: facts.Won | None = None
-        self.bodies: dict[int, Body] = {}
-        self.requests: dict[int, Body] = {}
+        self.bodies: dict[int, RequestOrReply] = {}
+        self.requests: dict[int, RequestOrReply] = {}
         self.listeners: list[Callable[[facts.Fact], None]] = []
         self._numbers: dict[tuple[str, int | None], int] = {}  # of requests, by sender and ID
 
@@ -233,7 +233,7 @@ class Observer:
                 self.latest_win = facts.Won(id, term)
             self._report(facts.Won(id, term))
 
-    def _on_reply(self, id: str, request: Body, reply: Body) -> None:
+    def _on_reply(self, id: str, request: RequestOrReply, reply: RequestOrReply) -> None:
         server = self.servers[id]
         if server.term is not None and reply.term > server.term:
             self._follow(id, reply.term)
@@ -304,7 +304,7 @@ class Observer:
             self._report(facts.Lost(id, copies, evidence))
 
 
-def _is_routine(server: Server, body: Body | None, *, is_sender: bool) -> bool:
+def _is_routine(server: ServerState, body: RequestOrReply | None, *, is_sender: bool) -> bool:
     """Return whether a message is replication that agrees with a server's known term and role."""
     if not isinstance(body, AppendEntries | Appended):
         return False
