@@ -1,10 +1,10 @@
 """The tests of the MapReduce lab (Dean and Ghemawat, OSDI 2004).
 
-Start with `job.py`: every test creates a `Job`, starts its nodes, injects faults and checks the
+Start with `harness/job.py`: every test creates a `Job`, starts its nodes, injects faults and checks the
 output. The applications in `apps/` run inside the student's workers.
 
-Several tests follow their scripted job with generated ones. `generated.py` varies the data, and
-`sweeps.py` the moment of a fault. Every job ends with `Job.close`.
+Several tests follow their scripted job with generated ones. `scenarios/generated.py` varies the data, and
+`scenarios/sweeps.py` the moment of a fault. Every job ends with `Job.close`.
 """
 
 MODULES = (

@@ -1,7 +1,7 @@
 """The rules of the `mapreduce` handout, and the requirements that the suite's checks cite.
 
 A safety requirement is one whose violation a run shows directly. Any other mistake gets a safety label
-only when it explains such a violation; see `diagnosis/causes.py`.
+only when it explains such a violation; see `explanations/causes.py`.
 """
 
 from autograder.base.failure import INVARIANTS

@@ -85,7 +85,7 @@ async def test_everybody_ends(cluster: Cluster) -> None:
         await kill(job, idle)
         await job.done()
         await job.wait_until(job.is_settled, END_LIMIT)
-        check_exit_is_obeyed(job.evidence(), worker)
+        check_exit_is_obeyed(job.observations(), worker)
 
 
 @points(2)

@@ -95,7 +95,7 @@ async def test_map_phase(cluster: Cluster) -> None:
 
     The test ends while the last map tasks are running, so it needs no reduce task.
     """
-    job = await map_phase.start_job(cluster)
+    job = await map_phase.start_map_phase(cluster)
     await map_phase.wait_for_all_maps(job)
     await map_phase.check_partitions(job)
     job.invariants.check_nobody_left()

@@ -116,7 +116,7 @@ async def test_killed_before_renaming(cluster: Cluster) -> None:
 async def _rerun_after_later_tasks(cluster: Cluster) -> None:
     """Lose map task 1, which then runs among the files of task 10, whose names begin like its own."""
     job = await start_small_job(cluster, n_map=11, n_reduce=1)
-    await join(job, **{"map #1": 9})
+    await join(job, first_map=9)
     await job.begun("map")
     await kill_newcomer(job)
     await finish(job)

@@ -134,7 +134,7 @@ async def _duplicate_an_old_report(cluster: Cluster) -> None:
     await kill(job, worker)
     await asyncio.sleep(8)
     # A student's own protocol has no steps. Its reports may request a task and so restart the timeout.
-    if reports := [step.message for step in job.evidence().steps if step.sends("map_done")]:
+    if reports := [step.message for step in job.observations().steps if step.sends("map_done")]:
         log_step(cluster, f"at {cluster.now:.1f} s, the network duplicates {worker.id}'s MapDone")
         cluster.deliver_at(cluster.engine.now, reports[0])
         other = await join(job)

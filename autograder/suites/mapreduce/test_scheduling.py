@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.checks.invariants import check_no_repeats
 from autograder.suites.mapreduce.explanations.data import wrong_name
-from autograder.suites.mapreduce.harness.call_log import (
-    check_no_repeats,
-    first_end,
-    max_concurrency,
-)
+from autograder.suites.mapreduce.harness.call_log import first_end, max_concurrency
 from autograder.suites.mapreduce.harness.inputs import many_words, texts
 from autograder.suites.mapreduce.harness.job import Job
 from autograder.suites.mapreduce.harness.workers import HANDOVER
 from autograder.testkit import Cluster, enforces, points
 
 _LONG_TASK = HANDOVER + 1  # seconds, so that every idle worker receives a task in the meantime
-_LONG_FIRST_TASKS = {"map #1": _LONG_TASK, "reduce #1": _LONG_TASK}
+_LONG_FIRST_TASKS = {"first_map": _LONG_TASK, "first_reduce": _LONG_TASK}
 
 
 @points(4)
@@ -37,7 +34,7 @@ async def test_maps_run_in_parallel(cluster: Cluster) -> None:
 async def test_reduces_run_in_parallel(cluster: Cluster) -> None:
     """Three workers run three reduce tasks in parallel."""
     job = Job(cluster, many_words(cluster, 120), n_reduce=3, lenient=True)
-    await job.start(3, **{"reduce #1": _LONG_TASK})
+    await job.start(3, first_reduce=_LONG_TASK)
     await job.finish()
     at_once = max_concurrency(job.runs("reduce"))
     req.PARALLEL.check(

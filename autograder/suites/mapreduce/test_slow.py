@@ -8,7 +8,7 @@ from itertools import count
 
 from autograder.base.wording import join_names
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.harness.call_log import check_no_repeats
+from autograder.suites.mapreduce.checks.invariants import check_no_repeats
 from autograder.suites.mapreduce.harness.faults import RENAMING
 from autograder.suites.mapreduce.harness.inputs import many_words, texts
 from autograder.suites.mapreduce.harness.job import Job
@@ -30,7 +30,7 @@ from autograder.suites.mapreduce.scenarios.recovery import (
     start_small_job,
 )
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testkit import GO, Cluster, First, Member, enforces, points
+from autograder.testkit import GO, Cluster, First, Member, Message, enforces, points
 
 SLOW_MAP = 127.0  # seconds
 BRIEF_OUTAGE = 5.0  # seconds; a worker may give up only after fifteen
@@ -44,31 +44,55 @@ async def test_tasks_that_take_longer(cluster: Cluster) -> None:
 
     Until then, the task keeps being reassigned on time, and no worker gives up after a brief outage.
     """
+    await _reassign_until_first_report(cluster)
+    await _lose_report_after_long_task(cluster)
+
+
+async def _reassign_until_first_report(cluster: Cluster) -> None:
+    """Run a job whose only map takes `SLOW_MAP` seconds, and add a worker for each reassignment.
+
+    One worker stays idle throughout, and must not give up. It is cut off whenever the task is about to
+    time out, so that the task goes to the new worker.
+    """
     job = Job(cluster, texts(cluster, 1), n_reduce=1, lenient=True)
     await job.start(2, map=SLOW_MAP)
     await job.begun("map")
     idle = job.idle()
-    while cluster.now < SLOW_MAP - REASSIGN_LIMIT:  # each reassignment goes to a new worker
+    # The first worker reports at about SLOW_MAP. After this time, that may precede a reassignment.
+    last_certain_reassignment = SLOW_MAP - REASSIGN_LIMIT
+    while cluster.now < last_certain_reassignment:
         await asyncio.sleep(BEFORE_TIMEOUT)
         async with job.cut_off(idle):
             _check_is_offered_work(job, idle)
             worker = await job.add_worker(map=SLOW_MAP)
-            if cluster.now < SLOW_MAP - REASSIGN_LIMIT:  # or else the first report may come sooner
-                await job.begun_on(worker)
-            await job.wait_for_call(worker, "map", 1, SLOW_MAP - cluster.now)
+            if cluster.now < last_certain_reassignment:
+                await job.begun_on(worker)  # fails the test if the task is not reassigned
+            await job.wait_for_call(worker, "map", 1, within=SLOW_MAP - cluster.now)
     await job.finish(within=SLOW_MAP + 5)
     job.invariants.check_nobody_left()
     await cluster.crash(*job.workers)
+
+
+async def _lose_report_after_long_task(cluster: Cluster) -> None:
+    """Lose a worker's report after a map of a minute, and then cut off the coordinator briefly.
+
+    The worker has then had no reply for longer than it may wait for its coordinator. It must not give
+    up, because for most of that time it sent no request either.
+    """
     job = Job(cluster, texts(cluster, 1), n_reduce=1, folder="unheard", lenient=True)
     await job.start(0)
-    sent = count(1)
-    report = First(1, lambda message: message.dest == job.coordinator.id and next(sent) == 2)
+    request_numbers = count(1)
+
+    def is_second_request(message: Message) -> bool:
+        # The first request asks for the task, so the second one usually reports it.
+        return message.dest == job.coordinator.id and next(request_numbers) == 2
+
+    report = First(1, is_second_request)
     cluster.network.rule(report, what="the second request is lost")
     await job.add_worker(map=GIVE_UP_LIMIT)
     if await job.poll_until(report.reached.is_set, within=SLOW_MAP):
         with cluster.network.isolate(job.coordinator.id):
             await asyncio.sleep(BRIEF_OUTAGE)
-    # The worker got no reply for a long time, but for most of that time it sent no request either.
     await job.finish(within=SLOW_MAP)
 
 
@@ -81,7 +105,9 @@ def _check_is_offered_work(job: Job, idle: Member) -> None:
     call, now = job.runs()[-1], job.cluster.now
     if now < call.begin + REASSIGN_LIMIT + MARGIN / 2 or job.calls_on(idle):
         return
-    received = [s.now for s in job.evidence().steps if s.worker == idle.id and s.delivers("wait")]
+    received = [
+        s.now for s in job.observations().steps if s.worker == idle.id and s.delivers("wait")
+    ]
     is_unfinished = all(each.end == math.inf for each in job.runs())
     if idle.running and is_unfinished and received and received[-1] > call.begin:
         raise req.REASSIGNS.broken(
@@ -205,7 +231,7 @@ async def _reassign_after_lost_replies(cluster: Cluster) -> None:
 async def test_slow_worker_finishes_late(cluster: Cluster) -> None:
     """The output is correct even if a worker finishes a map task long after it was reassigned."""
     job = Job(cluster, texts(cluster, 3), lenient=True)
-    await job.start(1, **{"map #3": REASSIGN_LIMIT + 1})
+    await job.start(1, third_map=REASSIGN_LIMIT + 1)
     slow = await job.begun("map", 3)
     await job.add_replacement(reduce=0.6)
     await job.begun_again(slow, within=REASSIGN_LIMIT)
@@ -250,15 +276,19 @@ async def test_output_is_never_torn(cluster: Cluster) -> None:
         await cluster.resume(slow)
         await job.finish()
         await asyncio.sleep(1)
-    # Task 1 finishes during one of the tasks 10 to 19, whose file names begin like its own.
+    await _finish_during_task_with_similar_name(cluster)
+    await sweeps.interrupt_file_operations(cluster, GO)
+
+
+async def _finish_during_task_with_similar_name(cluster: Cluster) -> None:
+    """Let reduce task 1 finish during one of the tasks 10 to 19, whose file names begin like its own."""
     # There are enough keys that tasks 0 and 1 have some, without which their workers would not sleep.
     job = Job(
         cluster, many_words(cluster, 200, files=1), n_reduce=20, folder="prefixes", lenient=True
     )
-    await job.start(1, **{"reduce #1": 4})
+    await job.start(1, first_reduce=4)
     await job.begun("reduce")
-    await job.add_worker(**{"reduce #1": 3.25})
+    await job.add_worker(first_reduce=3.25)
     await job.begun("reduce", 2)
     await job.add_worker(reduce=0.025)
     await job.finish()
-    await sweeps.interrupt_file_operations(cluster, GO)

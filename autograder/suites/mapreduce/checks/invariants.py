@@ -1,17 +1,18 @@
-"""The rules about files and exits that a job can break even though its output ends up correct."""
+"""The rules about files, calls and exits that a job can break even though its output ends up correct."""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 
 from autograder.cluster.runner.audits import audit
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.harness.call_log import Call
 from autograder.suites.mapreduce.harness.faults import WRITING
 from autograder.suites.mapreduce.harness.observations import (
-    Evidence,
     FileChange,
+    Observations,
     exit_time,
     file_changes,
 )
@@ -111,7 +112,7 @@ class Invariants:
         return last
 
 
-def check_exit_is_obeyed(run: Evidence, worker: Member) -> None:
+def check_exit_is_obeyed(run: Observations, worker: Member) -> None:
     """Raise `AssertionError` if a worker kept running although all its requests got `Exit`.
 
     A coordinator need not notify its workers, and students may give a message another meaning. `Exit`
@@ -144,5 +145,27 @@ def _removal(change: FileChange) -> str:
 
 
 def _blame(change: FileChange, requirement: Requirement, action: str) -> Violation:
-    sentence = change.mistake(requirement, action).sentence
+    sentence = change.describe(action)
     return requirement.broken(sentence, at_fault=change.node, moment=round(change.now * 1e6))
+
+
+def _first_repeat(calls: Iterable[Call]) -> tuple[Call, Call] | None:
+    """Return the first repeated call as its original and its repetition, or None."""
+    first: dict[tuple[str, str], Call] = {}
+    for call in calls:
+        if (earlier := first.setdefault((call.kind, call.name), call)) is not call:
+            return earlier, call
+    return None
+
+
+def check_no_repeats(found: Iterable[Call], although: str) -> None:
+    """Raise `AssertionError` if a call was repeated. `although` explains why that is wrong."""
+    if twice := _first_repeat(found):
+        earlier, later = twice
+        raise req.RUNS_ONCE.broken(
+            f"{earlier.task} ran on {earlier.node} at {earlier.begin:.1f} s "
+            f"and again on {later.node} at {later.begin:.1f} s; expected it to run once, "
+            f"because {although}",
+            involved=(earlier.node, later.node),
+            moment=round(later.begin * 1e6),
+        )

@@ -14,9 +14,8 @@ from collections.abc import Callable
 from glob import glob
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.explanations.scheduling import invalid_task
 from autograder.suites.mapreduce.harness.faults import RENAMING
-from autograder.suites.mapreduce.harness.observations import Evidence, file_changes
+from autograder.suites.mapreduce.harness.observations import Observations, file_changes
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, fields_of, read_step
 from autograder.suites.mapreduce.harness.workers import Workers
 from autograder.testkit import Event, Member, Message, Violation
@@ -38,11 +37,11 @@ class LivelockWatcher:
         job: Workers,
         n_reduce: int,
         is_complete: Callable[[], bool],
-        evidence: Callable[[], Evidence],
+        observations: Callable[[], Observations],
     ) -> None:
         self.undismissed: set[str] = set()  # workers that get Wait after the last report
         self._unreported = set(range(n_reduce))
-        self._job, self._is_complete, self._evidence = job, is_complete, evidence
+        self._job, self._is_complete, self._observations = job, is_complete, observations
         self._polls: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_REPEATS))
         self._runs = Counter[tuple[str, str, int]]()  # by worker, assignment and number of files
         self._lost_at: dict[str, float] = {}  # the latest loss of a message from or to each node
@@ -126,7 +125,7 @@ class LivelockWatcher:
             self._fail(req.PROGRESSES.broken(sentence, involved=(job.coordinator.id,)))
 
     def _fail(self, violation: Violation) -> None:
-        if (run := self._evidence()).steps and not any(invalid_task(run)):
+        if (run := self._observations()).steps and not run.invalid_assignments():
             self._job.cluster.engine.fail(violation)
 
 

@@ -14,12 +14,13 @@ from autograder.cluster.runner.ending import FOLDER
 from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.explanations import data, files, liveness, scheduling
-from autograder.suites.mapreduce.harness.observations import Evidence, Mistake
+from autograder.suites.mapreduce.explanations.mistake import Mistake
+from autograder.suites.mapreduce.harness.observations import Observations
 from autograder.suites.mapreduce.harness.protocol import REPORTS, describe
 from autograder.suites.support.explanations.causes import cites
 from autograder.testkit import Failure, Kind, NodeFault, Requirement, Violation
 
-_Search = Callable[[Evidence], Iterator[Mistake]]
+_Search = Callable[[Observations], Iterator[Mistake]]
 
 # In each list, a mistake precedes the mistakes that it can provoke in a correct program.
 _FALSE_MESSAGES = scheduling.invalid_task, files.wrong_report, files.early_report
@@ -77,7 +78,7 @@ _NOT_FOUND = re.compile(r"FileNotFoundError: [^']*'(?:[^']*[/\\])?([^'/\\]+)'")
 _SELF_EVIDENT = "NotImplementedError", "UsageError", *LOCAL_EXCEPTIONS
 
 
-def find_cause(run: Evidence, error: Exception) -> Exception | None:
+def find_cause(run: Observations, error: Exception) -> Exception | None:
     """Return a more precise failure than `error`, if the evidence supports one."""
     if isinstance(error, NodeFault):
         return _explain_exception(run, error)
@@ -102,7 +103,7 @@ def find_cause(run: Evidence, error: Exception) -> Exception | None:
     return None
 
 
-def _explain_exception(run: Evidence, fault: NodeFault) -> Exception | None:
+def _explain_exception(run: Observations, fault: NodeFault) -> Exception | None:
     """Find the mistake behind a node's exception, or blame its program if its input was valid."""
     summary, text = str(fault).partition("\n")[0], str(fault)
     name, text = exception_name(summary), text.replace(str(run.job.folder), FOLDER)
@@ -134,11 +135,11 @@ def _explain_exception(run: Evidence, fault: NodeFault) -> Exception | None:
     return Violation("\n".join([first, *notes, *rest])).with_record(record)
 
 
-def _first(run: Evidence, searches: Iterable[_Search]) -> Mistake | None:
+def _first(run: Observations, searches: Iterable[_Search]) -> Mistake | None:
     return next((mistake for search in searches for mistake in search(run)), None)
 
 
-def _violation(run: Evidence, mistake: Mistake, symptom: str) -> Violation:
+def _violation(run: Observations, mistake: Mistake, symptom: str) -> Violation:
     sentence, identity = mistake.sentence, mistake.requirement.identity
     if run.coordinator != "coordinator":  # which is the ID of an earlier job's node
         sentence = sentence.replace("the coordinator", run.coordinator)

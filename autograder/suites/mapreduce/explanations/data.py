@@ -13,10 +13,11 @@ from autograder.base.wording import counted
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.checks.output import WrongOutput, read_output
 from autograder.suites.mapreduce.explanations.intermediates import read_bytes, read_pairs
+from autograder.suites.mapreduce.explanations.mistake import Mistake
 from autograder.suites.mapreduce.harness.call_log import read_arguments
 from autograder.suites.mapreduce.harness.faults import WRITING
 from autograder.suites.mapreduce.harness.inputs import group_pairs
-from autograder.suites.mapreduce.harness.observations import Evidence, Mistake
+from autograder.suites.mapreduce.harness.observations import Observations
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, Task
 from autograder.testkit import Requirement
 
@@ -25,7 +26,7 @@ _FEW_PAIRS = 5  # so few lost pairs can equal an input by chance
 _MANY_KEYS = 50  # a hash leaves no partition without some of them
 
 
-def wrong_map_arguments(run: Evidence) -> Iterator[Mistake]:
+def wrong_map_arguments(run: Observations) -> Iterator[Mistake]:
     """Find a call of `map` with an unknown name, or with contents other than the input's."""
     for node, now, name, found in read_arguments(run.job.workers, run.job.nonce, "map"):
         content = run.contents.get(name, "")
@@ -45,7 +46,7 @@ def wrong_name(node: str, name: str, inputs: list[str]) -> str:
     return f"map on {node} received the file name {_show(name)}; expected {wanted}"
 
 
-def wrong_intermediates(run: Evidence) -> Iterator[Mistake]:
+def wrong_intermediates(run: Observations) -> Iterator[Mistake]:
     """Find a map task whose files do not hold exactly the pairs of its input."""
     files = read_pairs(run)
     for x, pairs in enumerate(run.pairs if files else ()):
@@ -65,7 +66,7 @@ def wrong_intermediates(run: Evidence) -> Iterator[Mistake]:
             yield Mistake(req.RIGHT_VALUES, sentence, now=run.start_of("map", x))
 
 
-def wrong_reduce(run: Evidence) -> Iterator[Mistake]:
+def wrong_reduce(run: Observations) -> Iterator[Mistake]:
     """Compare the arguments of `reduce` with the emitted pairs. Must follow `wrong_intermediates`."""
     stored = "the intermediate files hold the right pairs, but " if read_pairs(run) else ""
     calls = read_arguments(run.job.workers, run.job.nonce, "reduce")
@@ -105,7 +106,7 @@ def wrong_reduce(run: Evidence) -> Iterator[Mistake]:
     yield _at(run, "reduce", f"reduce received the right values for every key, but {flaw}")
 
 
-def _omitted_tasks(run: Evidence, received: dict[str, Any]) -> str:
+def _omitted_tasks(run: Observations, received: dict[str, Any]) -> str:
     """Name the map tasks whose pairs are exactly the ones that `reduce` did not receive."""
     lost = Counter(pair for pairs in run.pairs for pair in pairs)
     lost.subtract((k, str(v)) for k, vs in received.items() if isinstance(vs, list) for v in vs)
@@ -117,7 +118,7 @@ def _omitted_tasks(run: Evidence, received: dict[str, Any]) -> str:
     return f". It missed all pairs of {names}, and no others (n_map={len(run.inputs)})"
 
 
-def wrong_order(run: Evidence) -> Iterator[Mistake]:
+def wrong_order(run: Observations) -> Iterator[Mistake]:
     """Name the map task behind each value that `reduce` received, if all pairs have one key."""
     sources = {pair: x for x, pairs in enumerate(run.pairs) for pair in pairs}
     for _, now, key, values in read_arguments(run.job.workers, run.job.nonce, "reduce"):
@@ -129,7 +130,7 @@ def wrong_order(run: Evidence) -> Iterator[Mistake]:
                 yield Mistake(req.ORDERED_VALUES, sentence, now=now)
 
 
-def uneven_partitions(run: Evidence) -> Iterator[Mistake]:
+def uneven_partitions(run: Observations) -> Iterator[Mistake]:
     """Find a completed job in which a reduce task had none of many keys."""
     paths = [] if run.missing() else [run.job.folder / f"mr-out-{y}" for y in range(run.n_reduce)]
     with suppress(WrongOutput):
@@ -139,7 +140,7 @@ def uneven_partitions(run: Evidence) -> Iterator[Mistake]:
             yield _at(run, "map", f"{sentence} (keys per task: {counts})", req.SPREADS_KEYS)
 
 
-def copied_partitions(run: Evidence) -> Iterator[Mistake]:
+def copied_partitions(run: Observations) -> Iterator[Mistake]:
     """Find a map task that wrote the same bytes, in any format, for every reduce task."""
     files = read_bytes(run)
     for x, pairs in enumerate(run.pairs):
@@ -150,7 +151,7 @@ def copied_partitions(run: Evidence) -> Iterator[Mistake]:
             yield Mistake(req.OWN_PARTITION, sentence, now=run.start_of("map", x))
 
 
-def split_key(run: Evidence) -> Iterator[Mistake]:
+def split_key(run: Observations) -> Iterator[Mistake]:
     """Find a key in two partitions, preferably from one map task, or else from one worker."""
     places: dict[str, list[tuple[int, int]]] = {}
     for place, pairs in read_pairs(run).items():
@@ -177,7 +178,7 @@ def split_key(run: Evidence) -> Iterator[Mistake]:
         yield found[min(found)]
 
 
-def foreign_key(run: Evidence) -> Iterator[Mistake]:
+def foreign_key(run: Observations) -> Iterator[Mistake]:
     """Find a reduce task that wrote a key of another partition. No key may be in two partitions."""
     homes = {key: y for (_, y), pairs in read_pairs(run).items() for key, _ in pairs}
     workers, found = _sole_workers(run), dict[bool, Mistake]()
@@ -203,11 +204,13 @@ def foreign_key(run: Evidence) -> Iterator[Mistake]:
         yield found[min(found)]
 
 
-def _at(run: Evidence, phase: str, text: str, broken: Requirement = req.RIGHT_VALUES) -> Mistake:
+def _at(
+    run: Observations, phase: str, text: str, broken: Requirement = req.RIGHT_VALUES
+) -> Mistake:
     return Mistake(broken, text, now=run.start_of(phase))
 
 
-def _sole_workers(run: Evidence) -> dict[Task, str]:
+def _sole_workers(run: Observations) -> dict[Task, str]:
     """Return the worker of each task that only one worker received, in order of arrival."""
     steps = [step for step in run.steps if step.delivers(*ASSIGNMENTS)]
     counts = Counter(task for task, _ in {(step.task, step.worker) for step in steps})

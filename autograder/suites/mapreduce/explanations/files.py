@@ -10,13 +10,14 @@ from pathlib import PurePath
 from autograder.base.wording import counted
 from autograder.cluster.trace import Reason
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.explanations.mistake import Mistake
 from autograder.suites.mapreduce.harness.faults import RENAMING, WRITING
-from autograder.suites.mapreduce.harness.observations import Evidence, FileChange, Mistake
+from autograder.suites.mapreduce.harness.observations import FileChange, Observations
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, REPORTS, Step, Task
 from autograder.testkit import Requirement
 
 
-def deleted_file(run: Evidence) -> Iterator[Mistake]:
+def deleted_file(run: Observations) -> Iterator[Mistake]:
     """Find the deletion of a file that a worker needed later."""
     names = [call.name for call in run.calls if call.kind == "reduce"]
     received = [step for step in run.steps if step.delivers("reduce_task")]
@@ -28,10 +29,10 @@ def deleted_file(run: Evidence) -> Iterator[Mistake]:
         ran_twice = len(readers) > 1 if run.steps else len(set(names)) < len(names)
         is_gone = not os.access(run.job.folder / name, os.F_OK)
         if name in (run.not_found, *run.missing()) or (ran_twice and is_gone):
-            yield change.mistake(req.FILES_REMAIN, f"deleted {name}, which the job still needed")
+            yield _blame(change, req.FILES_REMAIN, f"deleted {name}, which the job still needed")
 
 
-def torn_file(run: Evidence) -> Iterator[Mistake]:
+def torn_file(run: Observations) -> Iterator[Mistake]:
     """Find a worker that was killed while it wrote a file that already had its final name."""
     for event in run.events:
         if event.reason is not Reason.TORN_WRITE:
@@ -43,28 +44,28 @@ def torn_file(run: Evidence) -> Iterator[Mistake]:
             action = f"renamed {own[-1].path.name} before closing it"
         else:
             continue
-        yield own[-1].mistake(req.ATOMIC_FILES, f"{action}, and was killed while writing it")
+        yield _blame(own[-1], req.ATOMIC_FILES, f"{action}, and was killed while writing it")
 
 
-def written_in_place(run: Evidence) -> Iterator[Mistake]:
+def written_in_place(run: Observations) -> Iterator[Mistake]:
     """Find a file that was opened for writing under its final name."""
     for change in run.changes:
         if change.operation in WRITING and change.is_final:
             action = f"opened {change.path.name} for writing under its final name"
-            yield change.mistake(req.ATOMIC_FILES, action)
+            yield _blame(change, req.ATOMIC_FILES, action)
 
 
-def rewritten_in_place(run: Evidence) -> Iterator[Mistake]:
+def rewritten_in_place(run: Observations) -> Iterator[Mistake]:
     """Find a file that a second worker opened under its final name, while others could read it."""
     writers: dict[PurePath, str] = {}
     for change in run.changes:
         is_direct = change.operation in WRITING and change.is_final
         if is_direct and (first := writers.setdefault(change.path, change.node)) != change.node:
             action = f"opened {first}'s file {change.path.name} for writing under its final name"
-            yield change.mistake(req.ATOMIC_FILES, action, first)
+            yield _blame(change, req.ATOMIC_FILES, action, first)
 
 
-def shared_temporary(run: Evidence) -> Iterator[Mistake]:
+def shared_temporary(run: Observations) -> Iterator[Mistake]:
     """Find a worker that opened or deleted another worker's unfinished file."""
     renamed = {(c.node, c.path) for c in run.changes if c.operation in RENAMING}
     stops = {(e.node, e.now / 1e6) for e in run.events if e.kind in ("crash", "pause")}
@@ -75,7 +76,8 @@ def shared_temporary(run: Evidence) -> Iterator[Mistake]:
             reuses = change.operation in WRITING and (change.node, change.path) in renamed
             deletes = change.operation == "os.remove" and (first.node, first.path) in renamed
             if reuses or (deletes and (run.not_found or run.missing())):
-                yield change.mistake(
+                yield _blame(
+                    change,
                     req.OWN_TEMPORARY,
                     f"{'opened' if reuses else 'deleted'} the temporary file {change.path.name}, "
                     f"which {first.node} had opened at {first.now:.3f} s and not yet renamed",
@@ -87,7 +89,7 @@ def shared_temporary(run: Evidence) -> Iterator[Mistake]:
             writers.pop(change.path, None)
 
 
-def wrong_report(run: Evidence) -> Iterator[Mistake]:
+def wrong_report(run: Observations) -> Iterator[Mistake]:
     """Find a report of a task that its sender never received."""
     received: dict[str, list[Task]] = {}
     for step in run.steps:
@@ -99,7 +101,7 @@ def wrong_report(run: Evidence) -> Iterator[Mistake]:
             yield _false_report(req.REPORTS_OWN_TASK, step, f"but it had received {actual}")
 
 
-def early_report(run: Evidence) -> Iterator[Mistake]:
+def early_report(run: Observations) -> Iterator[Mistake]:
     """Find a report of a task whose files the worker wrote only afterward, or not at all."""
     can_map = any(call.kind == "map" for call in run.calls)  # otherwise the worker is unfinished
     for step, absent in _reports_without_files(run):
@@ -117,7 +119,7 @@ def early_report(run: Evidence) -> Iterator[Mistake]:
             yield _false_report(req.FILES_BEFORE_REPORT, step, flaw)
 
 
-def unwritten_file(run: Evidence) -> Iterator[Mistake]:
+def unwritten_file(run: Observations) -> Iterator[Mistake]:
     """Find a reported task without a file that the job needs. Empty intermediate files are optional."""
     needed = [run.not_found] if run.not_found else run.missing()
     for step, absent in _reports_without_files(run):
@@ -131,7 +133,7 @@ def unwritten_file(run: Evidence) -> Iterator[Mistake]:
                 yield _false_report(req.WRITES_FILES, step, flaw)
 
 
-def _work(run: Evidence, report: Step) -> str:
+def _work(run: Observations, report: Step) -> str:
     """Describe the file operations between a worker's latest assignment and its report."""
     given = [s.now for s in run.steps if s.delivers(*ASSIGNMENTS) and s.worker == report.worker]
     begin = max((now for now in given if now <= report.now), default=0.0)
@@ -146,7 +148,7 @@ def _work(run: Evidence, report: Step) -> str:
     )
 
 
-def _reports_without_files(run: Evidence) -> Iterator[tuple[Step, list[str]]]:
+def _reports_without_files(run: Observations) -> Iterator[tuple[Step, list[str]]]:
     """Yield each task's first report and the files that were missing, if there were any."""
     tasks = {*run.tasks("map"), *run.tasks("reduce")}
     for step in run.steps:
@@ -159,3 +161,7 @@ def _reports_without_files(run: Evidence) -> Iterator[tuple[Step, list[str]]]:
 def _false_report(requirement: Requirement, step: Step, flaw: str) -> Mistake:
     sentence = f"{step.worker} reported {step.task} complete at {step.now:.3f} s, {flaw}"
     return Mistake(requirement, sentence, step.worker, now=step.now)
+
+
+def _blame(change: FileChange, requirement: Requirement, action: str, *others: str) -> Mistake:
+    return Mistake(requirement, change.describe(action), change.node, others, change.now)

@@ -7,14 +7,14 @@ import re
 
 from autograder.suites.mapreduce.checks.output import WrongOutput, read_file
 from autograder.suites.mapreduce.harness.inputs import Pair
-from autograder.suites.mapreduce.harness.observations import Evidence
+from autograder.suites.mapreduce.harness.observations import Observations
 
 _MAX_BYTES = 1 << 26  # for all of a job's files
 _MAX_PARSED_BYTES = 6 << 20
 _PLAIN = re.compile(r"[\w .:-]+", re.ASCII)  # text that needs no escaping
 
 
-def read_bytes(run: Evidence) -> dict[tuple[int, int], bytes]:
+def read_bytes(run: Observations) -> dict[tuple[int, int], bytes]:
     """Return each file mr-X-Y by (X, Y), or nothing if some data may be elsewhere or deleted."""
     if any(change.operation == "os.remove" and change.is_final for change in run.changes):
         return {}
@@ -31,7 +31,7 @@ def read_bytes(run: Evidence) -> dict[tuple[int, int], bytes]:
     return files if all(x < len(run.inputs) and y < run.n_reduce for x, y in files) else {}
 
 
-def read_pairs(run: Evidence) -> dict[tuple[int, int], list[Pair]]:
+def read_pairs(run: Observations) -> dict[tuple[int, int], list[Pair]]:
     """Return the pairs in each file mr-X-Y by (X, Y), or nothing if the format is unknown."""
     emitted = {pair for pairs in run.pairs for pair in pairs}
     is_plain = all(_PLAIN.fullmatch(key + value) for key, value in emitted)

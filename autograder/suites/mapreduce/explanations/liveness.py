@@ -8,21 +8,16 @@ from itertools import pairwise
 
 from autograder.base.wording import counted
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.harness.observations import Evidence, Mistake, exit_time
-from autograder.suites.mapreduce.harness.protocol import (
-    ASSIGNMENTS,
-    REPORTS,
-    Step,
-    Task,
-    describe,
-)
+from autograder.suites.mapreduce.explanations.mistake import Mistake
+from autograder.suites.mapreduce.harness.observations import Observations, exit_time
+from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, REPORTS, Step, Task, describe
 
 _PROMPT_REPLY = 0.25  # seconds; a slower reply may have missed the worker's timeout
 _LONG_SILENCE = 15.0  # seconds
 _LONG_PAUSE = 3.0  # seconds in which an idle worker can miss a phase of a test's job
 
 
-def early_worker_exit(run: Evidence) -> Iterator[Mistake]:
+def early_worker_exit(run: Observations) -> Iterator[Mistake]:
     """Find a worker that left an unfinished job, without having tried long enough to get a reply."""
     first_calls = {call.task: call.begin for call in reversed(run.calls)}
     unfinished_until = math.inf if run.missing() else max(first_calls.values(), default=0.0)
@@ -48,7 +43,7 @@ def early_worker_exit(run: Evidence) -> Iterator[Mistake]:
         yield Mistake(req.STAYS, sentence, culprit, (worker.id,), ended)
 
 
-def _last_exchange(run: Evidence, worker: str) -> str:
+def _last_exchange(run: Observations, worker: str) -> str:
     """Describe a worker's last request, its consecutive attempts and their outcome."""
     sent = [(now, m) for now, m in run.messages(worker, "send") if m.in_reply_to is None]
     if not sent:
@@ -72,7 +67,7 @@ def _last_exchange(run: Evidence, worker: str) -> str:
     return f"{request} was sent {often} {end:.1f} s, and {outcome}{earlier}"
 
 
-def lingering_worker(run: Evidence) -> Iterator[Mistake]:
+def lingering_worker(run: Observations) -> Iterator[Mistake]:
     """Describe a worker that has outlived its coordinator."""
     for id in (w.id for w in run.job.workers if w.running and not run.job.coordinator.running):
         exits = [step.now for step in run.steps if step.delivers("exit") and step.worker == id]
@@ -80,7 +75,7 @@ def lingering_worker(run: Evidence) -> Iterator[Mistake]:
         yield Mistake(req.WORKER_EXITS, notice + _last_exchange(run, id), id)
 
 
-def lingering_coordinator(run: Evidence) -> Iterator[Mistake]:
+def lingering_coordinator(run: Observations) -> Iterator[Mistake]:
     """Describe the last replies of a coordinator that has received all reports."""
     if run.steps and not run.unreported("reduce"):
         replies = {s.worker: s for s in run.steps if s.sends("exit", "wait", *ASSIGNMENTS)}
@@ -98,7 +93,7 @@ def lingering_coordinator(run: Evidence) -> Iterator[Mistake]:
         )
 
 
-def silent_worker(run: Evidence) -> Iterator[Mistake]:
+def silent_worker(run: Observations) -> Iterator[Mistake]:
     """Find an idle worker that has long been waiting for a lost message, or for no message at all."""
     lost = [event.message for event in run.events if event.kind == "drop" and event.message]
     for worker in run.job.workers:
@@ -119,7 +114,7 @@ def silent_worker(run: Evidence) -> Iterator[Mistake]:
             yield Mistake(req.RETRIES, sentence, worker.id)
 
 
-def slow_polling(run: Evidence) -> Iterator[Mistake]:
+def slow_polling(run: Observations) -> Iterator[Mistake]:
     """Find a worker's longest wait after a reply, if it could miss a task in that time."""
     disturbed = {event.node for event in run.events if event.kind in ("pause", "crash")}
     for worker in run.job.workers:
@@ -135,7 +130,7 @@ def slow_polling(run: Evidence) -> Iterator[Mistake]:
                 yield Mistake(req.PARALLEL, sentence, worker.id, now=step.now)
 
 
-def repeated_call(run: Evidence) -> Iterator[Mistake]:
+def repeated_call(run: Observations) -> Iterator[Mistake]:
     """Find a worker that repeated a call of `map` or `reduce` within one run of a task."""
     for one, other in pairwise(sorted(run.calls) if run.steps else ()):
         times = (s.now for s in run.steps if s.worker == one.node)
@@ -144,7 +139,7 @@ def repeated_call(run: Evidence) -> Iterator[Mistake]:
             yield Mistake(req.RUNS_ONCE, sentence, one.node, now=other.begin)
 
 
-def unreported_task(run: Evidence) -> Iterator[Mistake]:
+def unreported_task(run: Observations) -> Iterator[Mistake]:
     """Find a worker that promptly received a task and asked for another, if no worker reported it."""
     reported = {step.task for step in run.steps if step.sends(*REPORTS)}
     requests: dict[str, Step] = {}
@@ -167,7 +162,7 @@ def unreported_task(run: Evidence) -> Iterator[Mistake]:
                 yield Mistake(req.REPORTS_TASKS, sentence, step.worker, now=step.now)
 
 
-def overtaken_report(run: Evidence) -> Iterator[Mistake]:
+def overtaken_report(run: Observations) -> Iterator[Mistake]:
     """Find a task that was assigned again to a worker whose report of it had not arrived."""
     sent: dict[tuple[str, Task], Step] = {}
     for step in run.steps:
@@ -181,7 +176,7 @@ def overtaken_report(run: Evidence) -> Iterator[Mistake]:
             yield Mistake(req.RUNS_ONCE, sentence, involved=(step.worker,), now=step.now)
 
 
-def last_exchange(run: Evidence) -> Iterator[Mistake]:
+def last_exchange(run: Observations) -> Iterator[Mistake]:
     """Describe the end of a stall without a known cause. A coordinator may hold requests on purpose."""
     for worker in reversed(run.job.workers):
         if (worker.running and not worker.paused) or exit_time(worker) < math.inf:

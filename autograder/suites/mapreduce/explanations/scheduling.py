@@ -7,16 +7,11 @@ from collections.abc import Iterator
 
 from autograder.base.wording import counted
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.explanations.mistake import Mistake
 from autograder.suites.mapreduce.harness.call_log import Call
 from autograder.suites.mapreduce.harness.inputs import count_words
-from autograder.suites.mapreduce.harness.observations import Evidence, Mistake, exit_time
-from autograder.suites.mapreduce.harness.protocol import (
-    ASSIGNMENTS,
-    REPORTS,
-    Step,
-    Task,
-    fields_of,
-)
+from autograder.suites.mapreduce.harness.observations import Observations, exit_time
+from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, REPORTS, Step, Task, fields_of
 from autograder.testkit import Requirement
 
 _TIMEOUT = 10.0  # seconds
@@ -27,26 +22,19 @@ _REACTION = 1.0  # for a report to take effect
 _MAX_REPORTS = 6  # listed in a message
 
 
-def invalid_task(run: Evidence) -> Iterator[Mistake]:
+def invalid_task(run: Observations) -> Iterator[Mistake]:
     """Find an assignment that does not match the job's parameters."""
-    valid: dict[Task, dict[str, object]] = {
-        task: {"n_map": len(run.inputs)} for task in run.tasks("reduce")
-    }
-    for task in run.tasks("map"):
-        valid[task] = {"file": run.inputs[task.number], "n_reduce": run.n_reduce}
-    for step in run.steps:
-        if not step.sends(*ASSIGNMENTS):
+    for step in run.invalid_assignments():
+        if (wanted := run.parameters(step.task)) is None:
+            yield _wrong_reply(req.VALID_TASKS, step, f", but the job has {_size(run)}")
             continue
-        flaws = [
-            f" with {name}={step.fields[name]!a:.100}; expected {name}={value!a} (the job has {_size(run)})"
-            for name, value in valid.get(step.task, {}).items()
-            if step.fields[name] != value
-        ]
-        for flaw in flaws if step.task in valid else [f", but the job has {_size(run)}"]:
-            yield _wrong_reply(req.VALID_TASKS, step, flaw)
+        for name, value in wanted.items():
+            if (found := step.fields[name]) != value:
+                flaw = f" with {name}={found!a:.100}; expected {name}={value!a}"
+                yield _wrong_reply(req.VALID_TASKS, step, f"{flaw} (the job has {_size(run)})")
 
 
-def early_reduce(run: Evidence) -> Iterator[Mistake]:
+def early_reduce(run: Observations) -> Iterator[Mistake]:
     """Find a reduce task that began before a map task had completed."""
     for step, task in _false_claims(run, "reduce_task", "map"):
         mistake = _wrong_reply(req.MAPS_FIRST, step, _although(run, task, step.now))
@@ -69,7 +57,7 @@ def early_reduce(run: Evidence) -> Iterator[Mistake]:
             )
 
 
-def early_end(run: Evidence) -> Iterator[Mistake]:
+def early_end(run: Observations) -> Iterator[Mistake]:
     """Find a coordinator that exited, or replied `Exit`, before the job was complete."""
     ended, missing = exit_time(run.job.coordinator), run.missing()
     exited = f"the coordinator exited at {ended:.3f} s"
@@ -101,7 +89,7 @@ def early_end(run: Evidence) -> Iterator[Mistake]:
         yield Mistake(req.PROGRESSES, f"{exited}, although no worker had written {missing[0]}")
 
 
-def early_reassignment(run: Evidence) -> Iterator[Mistake]:
+def early_reassignment(run: Observations) -> Iterator[Mistake]:
     """Find a task that was assigned again within ten seconds, or after its report."""
     holders: dict[Task, Step] = {}
     reports: dict[Task, Step] = {}
@@ -144,7 +132,7 @@ def early_reassignment(run: Evidence) -> Iterator[Mistake]:
                 yield Mistake(req.RUNS_ONCE, sentence, run.coordinator, workers, step.now)
 
 
-def early_repeat(run: Evidence) -> Iterator[Mistake]:
+def early_repeat(run: Observations) -> Iterator[Mistake]:
     """Find an input that was sent to two workers within ten seconds, in messages of any design."""
     if run.steps:
         return
@@ -173,7 +161,7 @@ def early_repeat(run: Evidence) -> Iterator[Mistake]:
             )
 
 
-def withheld_task(run: Evidence) -> Iterator[Mistake]:
+def withheld_task(run: Observations) -> Iterator[Mistake]:
     """Find a `Wait` for an idle worker while a task was unassigned or long overdue."""
     pending = {kind: dict.fromkeys(run.tasks(kind)) for kind in ("map", "reduce")}
     holders: dict[Task, Step] = {}
@@ -201,7 +189,7 @@ def withheld_task(run: Evidence) -> Iterator[Mistake]:
                 yield _wrong_reply(req.REASSIGNS if task in holders else req.PARALLEL, step, flaw)
 
 
-def abandoned_call(run: Evidence) -> Iterator[Mistake]:
+def abandoned_call(run: Observations) -> Iterator[Mistake]:
     """Find a killed worker's call that no other worker repeated, in a job with unknown messages."""
     heard = [e for e in run.events if e.kind == "deliver" and e.node == run.coordinator]
     if run.steps or not heard:
@@ -218,7 +206,7 @@ def abandoned_call(run: Evidence) -> Iterator[Mistake]:
             )
 
 
-def _false_claims(run: Evidence, type: str, kind: str) -> Iterator[tuple[Step, Task]]:
+def _false_claims(run: Observations, type: str, kind: str) -> Iterator[tuple[Step, Task]]:
     """Yield the first message of a type with each task that then lacked both a report and a file."""
     if step := next((step for step in run.steps if step.sends(type)), None):
         files = run.snapshots.listings.get((run.coordinator, type), set())
@@ -227,7 +215,7 @@ def _false_claims(run: Evidence, type: str, kind: str) -> Iterator[tuple[Step, T
                 yield step, task
 
 
-def _repeated_report(run: Evidence, task: Task, now: float) -> float | None:
+def _repeated_report(run: Observations, task: Task, now: float) -> float | None:
     """Return when the holder of an unreported task repeated the report of another task, if it did."""
     own = [s for s in run.steps if s.sends(*ASSIGNMENTS) and s.now <= now and s.task == task]
     reported: set[Task] = set()
@@ -238,7 +226,7 @@ def _repeated_report(run: Evidence, task: Task, now: float) -> float | None:
     return None
 
 
-def _although(run: Evidence, task: Task, now: float, with_reports: bool = True) -> str:
+def _although(run: Observations, task: Task, now: float, with_reports: bool = True) -> str:
     """Describe an unreported task, and the reports that the coordinator had received."""
     text = f", although it had not yet assigned {task}"
     if own := [s for s in run.steps if s.sends(*ASSIGNMENTS) and s.now <= now and s.task == task]:
@@ -255,11 +243,11 @@ def _although(run: Evidence, task: Task, now: float, with_reports: bool = True) 
     return text + f". The job has {_size(run)}. Reports so far: {listed or 'none'}" * with_reports
 
 
-def _size(run: Evidence) -> str:
+def _size(run: Observations) -> str:
     return f"{counted(len(run.inputs), 'map task')} and {counted(run.n_reduce, 'reduce task')}"
 
 
-def _lateness(run: Evidence, report: Step) -> str:
+def _lateness(run: Observations, report: Step) -> str:
     """Describe a report that arrived after its task's timeout, or return ""."""
     sent = [s for s in run.steps if s.sends(*ASSIGNMENTS) and s.task == report.task]
     sent = [step for step in sent if step.now < report.now]

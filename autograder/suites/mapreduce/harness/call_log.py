@@ -7,7 +7,6 @@ import math
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
-from autograder.suites.mapreduce import requirements as req
 from autograder.testkit import Member
 from labs.node.hosts.control import Note
 
@@ -30,7 +29,7 @@ class Call(NamedTuple):
         return f"the map of {self.name}" if self.kind == "map" else f"the reduce of {self.name!r}"
 
 
-class Line(NamedTuple):
+class Marker(NamedTuple):
     """A parsed line that marks the beginning or the end of a call."""
 
     now: float
@@ -62,23 +61,23 @@ def read_arguments(
     return sorted(found, key=lambda call: call[1])
 
 
-def _parse_lines(member: Member, nonce: str) -> Iterator[Line]:
+def _parse_lines(member: Member, nonce: str) -> Iterator[Marker]:
     return parse_notes(member.log, nonce)
 
 
-def parse_notes(notes: Iterable[Note], nonce: str) -> Iterator[Line]:
+def parse_notes(notes: Iterable[Note], nonce: str) -> Iterator[Marker]:
     """Yield the beginnings and ends of calls in a part of a worker's output."""
     prefixes = f"@{nonce} begin ", f"@{nonce} end "
     for note in notes:
         if note.kind == "out" and note.text.startswith(prefixes):
             try:
                 _, event, kind, name = note.text.split(" ", 3)
-                yield Line(note.now / 1e6, event, kind, str(json.loads(name)))
+                yield Marker(note.now / 1e6, event, kind, str(json.loads(name)))
             except (ValueError, RecursionError):
                 continue  # not printed by the application
 
 
-def _pair_lines(node: str, lines: Iterable[Line]) -> list[Call]:
+def _pair_lines(node: str, lines: Iterable[Marker]) -> list[Call]:
     """Match each `begin` line of one worker with the next `end` line of the same call."""
     calls: list[Call] = []
     for line in lines:
@@ -102,25 +101,3 @@ def max_concurrency(found: Iterable[Call]) -> int:
 def first_end(found: Iterable[Call], name: str) -> float:
     """Return the earliest time at which a call for this input or key finished."""
     return min((call.end for call in found if call.name == name), default=math.inf)
-
-
-def _first_repeat(calls: Iterable[Call]) -> tuple[Call, Call] | None:
-    """Return the first repeated call as its original and its repetition, or None."""
-    first: dict[tuple[str, str], Call] = {}
-    for call in calls:
-        if (earlier := first.setdefault((call.kind, call.name), call)) is not call:
-            return earlier, call
-    return None
-
-
-def check_no_repeats(found: Iterable[Call], although: str) -> None:
-    """Raise `AssertionError` if a call was repeated. `although` explains why that is wrong."""
-    if twice := _first_repeat(found):
-        earlier, later = twice
-        raise req.RUNS_ONCE.broken(
-            f"{earlier.task} ran on {earlier.node} at {earlier.begin:.1f} s "
-            f"and again on {later.node} at {later.begin:.1f} s; expected it to run once, "
-            f"because {although}",
-            involved=(earlier.node, later.node),
-            moment=round(later.begin * 1e6),
-        )

@@ -13,6 +13,7 @@ from typing import Any
 from autograder.base.wording import join_names
 from autograder.cluster.trace import Reason
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.checks.atomic_files import OutputWatcher
 from autograder.suites.mapreduce.checks.invariants import Invariants
 from autograder.suites.mapreduce.checks.livelocks import LivelockWatcher
 from autograder.suites.mapreduce.checks.output import (
@@ -25,10 +26,9 @@ from autograder.suites.mapreduce.checks.output import (
     missing_outputs,
 )
 from autograder.suites.mapreduce.explanations.causes import find_cause
-from autograder.suites.mapreduce.harness.faults import OutputWatcher
 from autograder.suites.mapreduce.harness.inputs import Pair, count_words, word_pairs
 from autograder.suites.mapreduce.harness.observations import (
-    Evidence,
+    Observations,
     Snapshots,
     exit_time,
     file_changes,
@@ -87,7 +87,7 @@ class Job(Workers):
         self.expected: Mapping[str, str] | None = None  # None stands for the word counts
         self._snapshots = Snapshots(self.folder, n_reduce)
         self.invariants = Invariants(self, self.is_complete)
-        self._livelocks = LivelockWatcher(self, n_reduce, self.is_complete, self.evidence)
+        self._livelocks = LivelockWatcher(self, n_reduce, self.is_complete, self.observations)
         self.folder.mkdir(exist_ok=True)
         for name, content in files.items():
             path = self.folder / name
@@ -136,11 +136,11 @@ class Job(Workers):
             await self.wait_until(self.is_settled, _SETTLING_TIME)
         # This job may not be the test's last one. If a check fails, its diagnosis stays in place.
         diagnoses = trace.diagnoses
-        trace.diagnoses = [lambda error: find_cause(self.evidence(), error)]
+        trace.diagnoses = [lambda error: find_cause(self.observations(), error)]
         if self.done_at < math.inf:
             self._check_contents()
         # Students make their files atomic in the step that introduces crashes.
-        if any(event.kind in ("crash", "pause") for event in self.evidence().events):
+        if any(event.kind in ("crash", "pause") for event in self.observations().events):
             self.invariants.check_files()
         trace.diagnoses = diagnoses
         trace.watchers.remove(self._observe)
@@ -155,11 +155,11 @@ class Job(Workers):
         """Return whether the job is settled although workers are left, whose polling costs CPU time."""
         return bool(self.active_workers()) and self.is_settled()
 
-    def evidence(self) -> Evidence:
+    def observations(self) -> Observations:
         """Return the observations of this job so far."""
         is_word_count = self.app is None and self.inputs == list(self.files)
         pairs = word_pairs(self.files) if is_word_count else self.pairs
-        return Evidence(self, self.inputs, self.files, self.n_reduce, self._snapshots, pairs)
+        return Observations(self, self.inputs, self.files, self.n_reduce, self._snapshots, pairs)
 
     def _find_cause(self, error: Exception) -> Exception | None:
         """Diagnose an error of this job. A test's checks concern the job that it started last."""
@@ -169,7 +169,7 @@ class Job(Workers):
         else:
             coordinators = [m for m in members.values() if m.program.path == COORDINATOR]
             is_own = coordinators[-1] is self.coordinator
-        return find_cause(self.evidence(), error) if is_own else None
+        return find_cause(self.observations(), error) if is_own else None
 
     async def start_overlapping(self, kind: str) -> None:
         """Start three workers so that one task completes twice while another is still running.
@@ -177,10 +177,10 @@ class Job(Workers):
         `kind` is "map" or "reduce". The first worker's task takes eleven seconds, so it is
         reassigned after ten.
         """
-        await self.start(1, **{f"{kind} #1": 11})
+        await self.start(1, **{f"first_{kind}": 11})
         await self.begun(kind)
         await asyncio.sleep(4)
-        await self.begun_on(await self.add_worker(**{f"{kind} #1": 9.5}))
+        await self.begun_on(await self.add_worker(**{f"first_{kind}": 9.5}))
         await asyncio.sleep(5)
         await self.add_worker()
 

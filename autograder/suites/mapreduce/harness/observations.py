@@ -1,4 +1,4 @@
-"""The observations of one job, from which its mistakes are inferred."""
+"""The observations of one job: its messages, calls and files. Both checks and explanations read them."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from typing import NamedTuple
 from autograder.suites.mapreduce.harness.call_log import Call
 from autograder.suites.mapreduce.harness.inputs import Pair
 from autograder.suites.mapreduce.harness.protocol import (
+    ASSIGNMENTS,
     REPORTS,
     Step,
     Task,
@@ -21,18 +22,7 @@ from autograder.suites.mapreduce.harness.protocol import (
     read_steps,
 )
 from autograder.suites.mapreduce.harness.workers import Workers
-from autograder.testkit import Event, Member, Message, Requirement
-
-
-class Mistake(NamedTuple):
-    """A broken requirement, its description, the node at fault, related nodes and the time."""
-
-    requirement: Requirement
-    sentence: str
-    at_fault: str = ""
-    involved: tuple[str, ...] = ()
-    now: float | None = None
-    subjects: tuple[str, ...] = ()  # as in `Failure`
+from autograder.testkit import Event, Member, Message
 
 
 class FileChange(NamedTuple):
@@ -48,10 +38,9 @@ class FileChange(NamedTuple):
         """Whether the name is that of an intermediate or output file."""
         return re.fullmatch(r"mr-(out|\d+)-\d+", self.path.name) is not None
 
-    def mistake(self, requirement: Requirement, action: str, *others: str) -> Mistake:
-        """Blame the worker for this operation."""
-        sentence = f"at {self.now:.3f} s, {self.node} {action}"
-        return Mistake(requirement, sentence, self.node, others, self.now)
+    def describe(self, action: str) -> str:
+        """Return a sentence in which the worker performs `action` at the time of this operation."""
+        return f"at {self.now:.3f} s, {self.node} {action}"
 
 
 def file_changes(events: Iterable[Event]) -> list[FileChange]:
@@ -98,8 +87,8 @@ class Snapshots:
 
 
 @dataclass
-class Evidence:
-    """A job at the moment of its failure.
+class Observations:
+    """A job at one moment, such as that of its failure.
 
     Attributes:
         job: The nodes and their calls.
@@ -174,6 +163,23 @@ class Evidence:
     def tasks(self, kind: str) -> list[Task]:
         """Return the tasks of a phase."""
         return [Task(kind, n) for n in range(len(self.inputs) if kind == "map" else self.n_reduce)]
+
+    def parameters(self, task: Task) -> dict[str, object] | None:
+        """Return the fields that a task's assignment must have, or None if the job has no such task."""
+        if not 0 <= task.number < (len(self.inputs) if task.kind == "map" else self.n_reduce):
+            return None
+        if task.kind == "map":
+            return {"file": self.inputs[task.number], "n_reduce": self.n_reduce}
+        return {"n_map": len(self.inputs)}
+
+    def invalid_assignments(self) -> list[Step]:
+        """Return the assignments that do not match the job's parameters."""
+
+        def is_valid(step: Step) -> bool:
+            wanted = self.parameters(step.task)
+            return wanted is not None and wanted.items() <= step.fields.items()
+
+        return [step for step in self.steps if step.sends(*ASSIGNMENTS) and not is_valid(step)]
 
     def reports(self, until: float = math.inf) -> list[Step]:
         """Return the reports that had reached the coordinator by some time."""

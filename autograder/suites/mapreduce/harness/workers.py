@@ -24,6 +24,13 @@ BEFORE_TIMEOUT = TASK_TIMEOUT - 1
 HANDOVER = 5.0  # seconds for an idle worker to receive an available task (rule 5)
 REASSIGN_LIMIT = TASK_TIMEOUT + HANDOVER  # seconds for a lost task to reach an idle worker
 GIVE_UP_LIMIT = 60.0  # seconds that a worker may wait for its coordinator (rule 7)
+# The keywords of `add_worker` that select one call, and their selectors in `apps/witness.py`.
+_NTH_CALLS = {
+    "first_map": "map #1",
+    "second_map": "map #2",
+    "third_map": "map #3",
+    "first_reduce": "reduce #1",
+}
 
 
 def make_app(name: str, **settings: Any) -> dict[str, Any]:
@@ -52,7 +59,13 @@ class Workers:
         self.app = make_app("witness.py:Logged", nonce=self.nonce, program=program, **settings)
 
     async def add_worker(self, wild: float = 0.0, **naps: float) -> Member:
-        """Start one more worker."""
+        """Start one more worker, whose word count sleeps for the seconds in `naps`.
+
+        With `map=1`, every call of `map` takes a second, and with `third_map=1`, only this worker's
+        third call does. `first_reduce=1` delays one key, and so the first reduce task that has a key.
+        A selector such as "map book-0.txt" or "reduce whale" names one input or key.
+        """
+        naps = {_NTH_CALLS.get(selector, selector): seconds for selector, seconds in naps.items()}
         # Mounting replaces functions of `os` and `shutil`, which other hosts would not restore.
         can_mount = self.cluster.host.name in ("process", "inline")
         mounted = str(self.folder) if self.is_mounted and can_mount else ""

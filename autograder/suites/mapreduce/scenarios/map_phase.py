@@ -19,8 +19,8 @@ from string import ascii_lowercase
 
 from autograder.base.wording import join_names
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.checks.invariants import check_no_repeats
 from autograder.suites.mapreduce.explanations.data import wrong_name
-from autograder.suites.mapreduce.harness.call_log import check_no_repeats
 from autograder.suites.mapreduce.harness.inputs import WORDS
 from autograder.suites.mapreduce.harness.job import Job
 from autograder.suites.mapreduce.harness.workers import BEFORE_TIMEOUT, HANDOVER
@@ -36,14 +36,14 @@ _OWN_PARTITION = replace(req.OWN_PARTITION, kind=Kind.DEVIATION, guarantee="")
 _ONE_PARTITION = replace(req.ONE_PARTITION, kind=Kind.DEVIATION, guarantee="")
 
 
-async def start_job(cluster: Cluster) -> Job:
+async def start_map_phase(cluster: Cluster) -> Job:
     """Start the job. The long word has another position in each input."""
     # The word is fixed because the workers' two `hash` salts put one word in eight in the same
     # partition, which would hide that mistake. They disagree on this word, on both hosts.
     word = "".join(Random(0).choices(ascii_lowercase, k=_LETTERS))
     files = {f"book-{x}.txt": " ".join([*WORDS[:x], word, WORDS[-1]]) for x in range(_INPUTS)}
     job = Job(cluster, files, _REDUCES, folder="job", lenient=True)
-    await job.start(_WORKERS, **{"map #2": _ENDLESS})
+    await job.start(_WORKERS, second_map=_ENDLESS)
     return job
 
 

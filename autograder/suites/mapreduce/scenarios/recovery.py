@@ -61,7 +61,7 @@ async def join(job: Job, note: str = "", /, **naps: float) -> Member:
 
 async def kill_newcomer(job: Job) -> None:
     """Start a worker, and kill it in its first call if it receives a task."""
-    worker = await join(job, **{"map #1": 1, "reduce #1": 1})
+    worker = await join(job, first_map=1, first_reduce=1)
     if await job.wait_for_call(worker, None, 1, HANDOVER):
         await kill(job, worker)
 

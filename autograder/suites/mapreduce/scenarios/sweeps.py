@@ -72,7 +72,7 @@ async def _interrupt_file_operation(cluster: Cluster, nth: int, fault: CrashDeci
         if not fault.kill:
             await cluster.pause(worker)
         await asyncio.sleep(OVERDUE)
-        other = await join(job, **{"reduce #1": 0.3})
+        other = await join(job, first_reduce=0.3)
         await job.wait_until(
             lambda: bool(job.calls_on(other, "reduce")) or job.is_settled(), job.time_limit
         )

@@ -36,13 +36,7 @@ from autograder.suites.raft.harness.wire import (
     Vote,
     accepted,
 )
-from autograder.testkit import (
-    Cluster,
-    Event,
-    Message,
-    NodeFault,
-    Violation,
-)
+from autograder.testkit import Cluster, Event, Message, NodeFault, Violation
 
 Place = tuple[int, int]  # an index and a term, which identify an entry in all logs
 _LOG_START: Place = (0, 0)

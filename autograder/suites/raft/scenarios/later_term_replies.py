@@ -13,10 +13,7 @@ from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.one_server import Harness
 from autograder.suites.raft.harness.scripted_peers import SENDS, ReceivedRequest, Responder, refuse
-from autograder.suites.raft.harness.timing import (
-    MAX_ELECTION_TIMEOUT,
-    REACTION_TIME,
-)
+from autograder.suites.raft.harness.timing import MAX_ELECTION_TIMEOUT, REACTION_TIME
 from autograder.suites.raft.harness.wire import (
     AppendEntries,
     InstallSnapshot,

@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from autograder.suites.mapreduce.harness.call_log import Line, parse_notes
+from autograder.suites.mapreduce.harness.call_log import Marker, parse_notes
 from autograder.suites.mapreduce.harness.job import Job
 from autograder.suites.mapreduce.harness.protocol import Task
 from autograder.suites.mapreduce.pictures.play.files import Files
@@ -69,7 +69,7 @@ class Attempts:
     def __init__(self, job: Job, files: Files, on_new: Callable[[Attempt], None]) -> None:
         self.all: list[Attempt] = []
         self.latest: dict[str, Attempt] = {}
-        self.lines: dict[str, list[Line]] = {}
+        self.lines: dict[str, list[Marker]] = {}
         self.changes = 0
         self._job, self._files, self._on_new = job, files, on_new
         self._read = Counter[str]()  # the number of each worker's notes that have been parsed
@@ -103,7 +103,7 @@ class Attempts:
         last = self.latest.get(worker)
         return last if last and last.is_in_call else None
 
-    def _add_line(self, worker: Member, line: Line) -> None:
+    def _add_line(self, worker: Member, line: Marker) -> None:
         self.lines.setdefault(worker.id, []).append(line)
         self.changes += 1
         last = self.latest.get(worker.id)
@@ -119,7 +119,7 @@ class Attempts:
         else:
             self._add(Attempt(worker, line.kind, task, line.now, [line.name], is_in_call=True))
 
-    def _task_of(self, line: Line) -> Task | None:
+    def _task_of(self, line: Marker) -> Task | None:
         if line.kind == "reduce":
             return self._files.reduce_task_of(line.name)
         inputs = self._job.inputs
@@ -131,6 +131,6 @@ class Attempts:
         self._on_new(attempt)
 
 
-def _continues(attempt: Attempt, line: Line, task: Task | None) -> bool:
+def _continues(attempt: Attempt, line: Marker, task: Task | None) -> bool:
     is_same_task = attempt.kind == line.kind and task in (None, attempt.task)
     return is_same_task and line.name not in attempt.calls and not attempt.is_reported

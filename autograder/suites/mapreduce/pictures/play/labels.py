@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from autograder.play.game import LATENCY
 from autograder.play.picture import Label
-from autograder.suites.mapreduce.harness.call_log import Line
+from autograder.suites.mapreduce.harness.call_log import Marker
 from autograder.suites.mapreduce.harness.job import Job
 from autograder.suites.mapreduce.harness.protocol import (
     ASSIGNMENTS,
@@ -50,7 +50,7 @@ def name_of(task: Task, job: Job) -> str:
     return f"{task.kind} {job.inputs[task.number] if task.kind == 'map' else task.number}"
 
 
-def labels_of(job: Job, lines: Mapping[str, Sequence[Line]]) -> Iterator[tuple[int, Label]]:
+def labels_of(job: Job, lines: Mapping[str, Sequence[Marker]]) -> Iterator[tuple[int, Label]]:
     """Yield the number and the label of each message. `lines` has the calls of each worker."""
     times = {worker: [each.now for each in own] for worker, own in lines.items()}
     begins = {w: [each.now for each in own if each.event == "begin"] for w, own in lines.items()}
