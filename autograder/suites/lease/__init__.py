@@ -1,4 +1,4 @@
-"""The suite of the `lease` lab. `harness.py` starts the clients and checks tokens and durations."""
+"""The suite of the `lease` lab, which builds on that of `lock`. Start with `harness/holders.py`."""
 
 MODULES = ("test_leases", "test_lost_leases", "test_clocks", "test_doubts")
 

@@ -105,6 +105,6 @@ INDEPENDENT_NAMES = Requirement(
     "Leases with different names never block each other, however similar the names are.",
 )
 
-# Causes that the lock's handout distinguishes, and this one does not; see `lock/causes.py`.
+# Causes that the lock's handout distinguishes, and this one does not; see `lock/explanations.py`.
 ONE_HOLDER = NO_TAKEOVER = FULL_DURATION
 UNIQUE_ID = RELEASE_COMPLETES = WINS_FIRST

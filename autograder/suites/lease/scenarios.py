@@ -1,4 +1,4 @@
-"""The lease's schedule for the sweeps in `lock/sweeps.py`."""
+"""The lease's schedule for the sweeps in `lock/scenarios/sweeps.py`."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from random import Random
 
 from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness.holders import Holders
-from autograder.suites.lock.harness.critical_sections import Client
+from autograder.suites.lock.harness.clients import Client
 from autograder.suites.lock.scenarios.schedule import Schedule
 
 

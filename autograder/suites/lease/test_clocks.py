@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.lease.harness.holders import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
-from autograder.suites.lock.harness.critical_sections import PROGRESS_LIMIT
+from autograder.suites.lock.requirements import PROGRESS_LIMIT
 from autograder.suites.support.stores.fake_store import ThrottlingStore
 from autograder.testkit import Cluster, First, enforces, points
 

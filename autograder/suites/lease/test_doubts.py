@@ -6,9 +6,10 @@ import asyncio
 from functools import partial
 from typing import NamedTuple
 
-from autograder.suites.lease.harness.holders import REPLIES, SECONDS, STORE_LATENCY, Holders, start
+from autograder.suites.lease.harness.holders import SECONDS, STORE_LATENCY, Holders, start
 from autograder.suites.lease.scenarios import LeaseSchedule
-from autograder.suites.lock.harness.critical_sections import PROGRESS_LIMIT, Client
+from autograder.suites.lock.harness.clients import Client
+from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES
 from autograder.suites.lock.scenarios.polling import skip_polling
 from autograder.suites.lock.scenarios.sweeps import sweep_canceled_races, sweep_pauses
 from autograder.suites.support.stores.fake_store import (

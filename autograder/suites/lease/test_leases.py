@@ -15,7 +15,8 @@ from autograder.suites.lease.harness.holders import (
     start,
 )
 from autograder.suites.lease.scenarios import LeaseSchedule
-from autograder.suites.lock.harness.critical_sections import NAMES, PROGRESS_LIMIT
+from autograder.suites.lock.harness.clients import NAMES
+from autograder.suites.lock.requirements import PROGRESS_LIMIT
 from autograder.suites.lock.scenarios.polling import (
     check_rate_after_maybe,
     check_rate_after_races,

@@ -8,7 +8,7 @@ from functools import partial
 from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness.holders import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
 from autograder.suites.lease.scenarios import LeaseSchedule
-from autograder.suites.lock.harness.critical_sections import PROGRESS_LIMIT
+from autograder.suites.lock.requirements import PROGRESS_LIMIT
 from autograder.suites.lock.scenarios.sweeps import sweep_pauses
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.stores.fake_store import Policy, ReplyMode, ThrottlingStore

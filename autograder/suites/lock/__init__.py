@@ -1,11 +1,8 @@
 """The suite of the `lock` lab, on which that of `lease` builds.
 
-| Module | Job |
-|---|---|
-| `critical_sections` | starts the clients, and checks mutual exclusion and deadlines |
-| `causes` | names the mistake behind a failure |
-| `schedule`, `sweeps` | interrupt a call at each of its messages |
-| `polling` | skips or measures a waiting client's requests |
+Start with `harness/critical_sections.py`, through which a test acquires and releases locks.
+`scenarios/sweeps.py` interrupts a call at each of its messages, on top of `scenarios/schedule.py`, and
+`scenarios/polling.py` skips or measures a waiting client's requests.
 """
 
 MODULES = ("test_locks", "test_maybe", "test_holders", "test_pace", "test_own_store")

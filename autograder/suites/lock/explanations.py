@@ -7,18 +7,23 @@ The comment at a branch is an example of a run that reaches it, in which "" stan
 from __future__ import annotations
 
 from itertools import pairwise, takewhile
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of, timed_out
-from autograder.suites.lock.requirements import NO_DEFINITE_ERROR
+from autograder.suites.lock import requirements as req
+from autograder.suites.lock.harness.clients import CANCELED
+from autograder.suites.lock.requirements import (
+    NO_DEFINITE_ERROR,
+    PROGRESS_LIMIT,
+    SharedRequirements,
+)
 from autograder.suites.support.explanations.causes import cites, evidence_of
 from autograder.suites.support.explanations.last_requests import brief, describe_requests
 from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire
 from autograder.testkit import Requirement
 
-CANCELED = "canceled"  # the applications' result for a call that the test has canceled
 _SETTLED = 2_000_000  # microseconds in which a client should have acted on a reply
 # The microseconds after which each of these operations cancels its acquire.
 _GIVES_UP = {"wait_in_vain": 100_000, "acquire_in_vain": 50_000}
@@ -30,27 +35,29 @@ _PHASES = (
 )
 
 
-class Requirements(Protocol):
-    """The names that the `requirements` modules of both labs define."""
-
-    ACQUIRES: Requirement
-    CANCEL_ENDS: Requirement
-    CANCELS_SAFELY: Requirement
-    HANDLES_ERRORS: Requirement
-    IDLE_RELEASE: Requirement
-    INDEPENDENT_NAMES: Requirement
-    KEEPS_POLLING: Requirement
-    MAYBE_APPLIED: Requirement
-    MAYBE_NOT_APPLIED: Requirement
-    NO_TAKEOVER: Requirement
-    ONE_HOLDER: Requirement
-    RELEASE_COMPLETES: Requirement
-    RELEASE_FREES: Requirement
-    RELEASE_RETURNS: Requirement
-    RELEASES_OWN: Requirement
-    REQUEST_RATE: Requirement
-    UNIQUE_ID: Requirement
-    WINS_FIRST: Requirement
+def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
+    """Return the mistake behind a failure of lab `lock`. A wait for a busy lock does not break rule 2."""
+    causes = Causes(wire, req)
+    if cites(error, req.PACE):
+        # Each acquire sleeps for 0.25 s after its put, so the lock changes hands too rarely.
+        return Mistake(req.PACE, causes.slowest_turn())
+    if cites(error, req.FINISHES):
+        # c1's acquire polls without a pause, and no client takes the free lock.
+        return causes.blame(req.FINISHES, "", evidence_of(error)[0], sure=False)
+    mistake = causes.find(error)
+    if mistake is None or mistake.requirement is not req.ACQUIRES:
+        return mistake
+    since = wire.cluster.engine.now - PROGRESS_LIMIT * 1e6
+    acquires = [each for each in wire.cluster.history if each.name == "acquire"]
+    middle = since + PROGRESS_LIMIT * 1e6 / 2  # a busy lock was acquired in both halves
+    busy = {each.args for each in acquires if each.returned and since < each.returned <= middle}
+    busy &= {each.args for each in acquires if each.returned and each.returned > middle}
+    overdue = {each.args for each in acquires if each.returned is None and each.invoked <= since}
+    if not busy or overdue - busy:
+        return mistake
+    # c3 waits past the deadline while c1 and c2 keep passing the lock to each other.
+    turn = causes.slowest_turn() or mistake.proof
+    return Mistake(req.FINISHES, f"The lock was still changing hands. {turn}".strip())
 
 
 class Write(NamedTuple):
@@ -85,7 +92,7 @@ class Write(NamedTuple):
 class Causes:
     """The search for the mistake behind a failed run."""
 
-    def __init__(self, wire: Wire, requirements: Requirements) -> None:
+    def __init__(self, wire: Wire, requirements: SharedRequirements) -> None:
         self._wire, self._req, self._history = wire, requirements, wire.cluster.history
         self._writes = _read_writes(wire)
         self._applied = [write for write in self._writes if write.body.version == write.found]

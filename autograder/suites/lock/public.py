@@ -1,12 +1,7 @@
 """The public part of this lab's test harness, available as `autograder.testing.lock`."""
 
-from autograder.suites.lock.harness.critical_sections import (
-    CLERK,
-    Client,
-    CriticalSections,
-    start,
-    start_on_store,
-)
+from autograder.suites.lock.harness.clients import CLERK, Client
+from autograder.suites.lock.harness.critical_sections import CriticalSections, start, start_on_store
 from autograder.suites.lock.pictures.play import Game
 from autograder.suites.support.stores.fake_store import (
     FakeStore,

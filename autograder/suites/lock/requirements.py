@@ -1,6 +1,7 @@
 """The rules of the `lock` handout, and the requirements that the suite's checks cite."""
 
 from dataclasses import replace
+from typing import Protocol
 
 from autograder.base.failure import INVARIANTS
 from autograder.testkit import Kind, Requirement, Rule
@@ -141,3 +142,26 @@ STORES_ID = Requirement(
 )
 # The same requirement, as the cause of two observed holders.
 UNIQUE_ID = replace(STORES_ID, kind=Kind.SAFETY, guarantee="mutual exclusion")
+
+
+class SharedRequirements(Protocol):
+    """The names that the `requirements` modules of both `lock` and `lease` define."""
+
+    ACQUIRES: Requirement
+    CANCEL_ENDS: Requirement
+    CANCELS_SAFELY: Requirement
+    HANDLES_ERRORS: Requirement
+    IDLE_RELEASE: Requirement
+    INDEPENDENT_NAMES: Requirement
+    KEEPS_POLLING: Requirement
+    MAYBE_APPLIED: Requirement
+    MAYBE_NOT_APPLIED: Requirement
+    NO_TAKEOVER: Requirement
+    ONE_HOLDER: Requirement
+    RELEASE_COMPLETES: Requirement
+    RELEASE_FREES: Requirement
+    RELEASE_RETURNS: Requirement
+    RELEASES_OWN: Requirement
+    REQUEST_RATE: Requirement
+    UNIQUE_ID: Requirement
+    WINS_FIRST: Requirement

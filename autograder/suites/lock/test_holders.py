@@ -7,7 +7,8 @@ from functools import partial
 from itertools import product
 
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.harness.critical_sections import PROGRESS_LIMIT, CriticalSections, start
+from autograder.suites.lock.harness.critical_sections import CriticalSections, start
+from autograder.suites.lock.requirements import PROGRESS_LIMIT
 from autograder.suites.lock.scenarios.polling import skip_polling
 from autograder.suites.lock.scenarios.schedule import LockSchedule, Schedule
 from autograder.suites.lock.scenarios.sweeps import (

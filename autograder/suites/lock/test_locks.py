@@ -7,7 +7,8 @@ from contextlib import suppress
 
 from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.harness.critical_sections import NAMES, Client, CriticalSections, start
+from autograder.suites.lock.harness.clients import NAMES, Client
+from autograder.suites.lock.harness.critical_sections import CriticalSections, start
 from autograder.suites.support.stores.fake_store import FakeStore, ThrottlingStore
 from autograder.testkit import Cluster, enforces, points, within
 

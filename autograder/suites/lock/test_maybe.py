@@ -6,7 +6,8 @@ import asyncio
 from functools import partial
 
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.harness.critical_sections import PROGRESS_LIMIT, start
+from autograder.suites.lock.harness.critical_sections import start
+from autograder.suites.lock.requirements import PROGRESS_LIMIT
 from autograder.suites.lock.scenarios.schedule import LockSchedule
 from autograder.suites.lock.scenarios.sweeps import lose_races, sweep_pauses
 from autograder.suites.support.scenarios.scripts import script

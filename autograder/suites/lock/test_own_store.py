@@ -10,12 +10,8 @@ from __future__ import annotations
 import asyncio
 from random import Random
 
-from autograder.suites.lock.harness.critical_sections import (
-    FINISH_LIMIT,
-    CriticalSections,
-    start,
-    start_on_store,
-)
+from autograder.suites.lock.harness.contenders import FINISH_LIMIT
+from autograder.suites.lock.harness.critical_sections import CriticalSections, start, start_on_store
 from autograder.suites.support.own_layers.repeats import use_labs
 from autograder.suites.support.stores.fake_store import Policy, ReplyMode, ThrottlingStore
 from autograder.testkit import Cluster, enforces, fallback, optional, points, rules

@@ -6,12 +6,9 @@ import asyncio
 from collections.abc import Sequence
 
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.harness.critical_sections import (
-    PROGRESS_LIMIT,
-    Client,
-    CriticalSections,
-    start,
-)
+from autograder.suites.lock.harness.clients import Client
+from autograder.suites.lock.harness.critical_sections import CriticalSections, start
+from autograder.suites.lock.requirements import PROGRESS_LIMIT
 from autograder.suites.lock.scenarios.polling import check_rate_after_maybe, check_rate_after_races
 from autograder.suites.lock.scenarios.schedule import LockSchedule
 from autograder.suites.support.stores.fake_store import FakeStore, ThrottlingStore, all_late

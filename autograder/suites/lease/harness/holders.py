@@ -1,27 +1,20 @@
-"""The test harness of the `lease` lab, which tracks each lease's holder and checks tokens and durations."""
+"""The clients of the `lease` lab, with a record of each lease's holder and of every acquisition."""
 
 from __future__ import annotations
 
 import asyncio
 from bisect import bisect_left
-from typing import Literal, NamedTuple
+from typing import Literal
 
 from autograder.base.catalog import SUITES
-from autograder.checkers import Operation
 from autograder.suites.lease import requirements as req
+from autograder.suites.lease.checks import Grant, check_duration, check_token, was_overtaken
+from autograder.suites.lease.explanations import find_mistake
 from autograder.suites.lease.harness.resource import Resource
-from autograder.suites.lock.explanations import Causes
-from autograder.suites.lock.harness.critical_sections import (
-    CLERK,
-    HOLD_TIME,
-    PROGRESS_LIMIT,
-    Client,
-    Contenders,
-    last_acquire,
-)
-from autograder.suites.lock.requirements import REPLIES as REPLIES
-from autograder.suites.support.explanations.causes import cites, evidence_of, explain_failures
-from autograder.suites.support.operations.wire import Mistake, Wire
+from autograder.suites.lock.harness.clients import CLERK, Client, last_acquire
+from autograder.suites.lock.harness.contenders import HOLD_TIME, Contenders
+from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES
+from autograder.suites.support.explanations.causes import explain_failures
 from autograder.suites.support.stores.fake_store import FakeStore, all_late
 from autograder.testkit import Cluster, verify_at_end, within
 
@@ -29,17 +22,6 @@ LEASES = f"{SUITES}/lease/apps/leases.py:Leases"
 SECONDS = 10.0  # the default duration of a lease
 EXPIRY_LIMIT = SECONDS + PROGRESS_LIMIT  # seconds to acquire the lease of a stopped holder
 STORE_LATENCY = 0.1  # seconds per reply from a moderately slow store
-
-
-class Grant(NamedTuple):
-    """One acquisition of a lease, with times in seconds."""
-
-    client: Client
-    token: int
-    called: float  # when `acquire` was called
-    since: float  # the earliest time at which the lease can have started
-    returned: float  # when `acquire` returned
-    operation: Operation
 
 
 class Holders(Contenders):
@@ -99,17 +81,23 @@ class Holders(Contenders):
         return None
 
     def _grant(self, client: Client, name: str, token: int, called: float) -> int:
+        """Check and record an acquisition, and return its token."""
         operation = last_acquire(self.cluster, client, name)
         # An acquire may return the lease that a canceled one has obtained.
         began = self._canceled.pop((client, name), called)
-        since = min(self._put_times(client, began), default=began)
-        grant = Grant(client, token, called, since, self.cluster.now, operation)
-        self._check_token(grant, self._grants.setdefault(name, []))
-        if not self._was_overtaken(grant, name):
-            self._check_duration(grant, name)
+        puts = self._put_times(client, began)
+        since, last_put = (puts[0], puts[-1]) if puts else (began, None)
+        grant = Grant(client, token, called, since, last_put, self.cluster.now, operation)
+        earlier, holder = self._grants.setdefault(name, []), self._held.get(name)
+        check_token(grant, earlier, until=called)
+        if holder is None:
             self._held[name] = grant
-        self._check_token(grant, self._grants[name], overlapping=True)
-        self._grants[name].append(grant)
+        elif not was_overtaken(grant, holder, self.seconds):
+            check_duration(grant, holder, name, self.seconds)
+            self._held[name] = grant
+        # This comes last, because a lease that was cut short explains a wrong token during it.
+        check_token(grant, earlier, until=since + self.seconds)
+        earlier.append(grant)
         return token
 
     async def release(self, client: Client, name: str, limit: float = PROGRESS_LIMIT) -> None:
@@ -183,68 +171,11 @@ class Holders(Contenders):
         what = f"the waiting client {client.id} acquires the {self.seconds:g} s lease"
         return await within(self.extend(limit), acquiring, what)
 
-    def _check_token(self, grant: Grant, earlier: list[Grant], overlapping: bool = False) -> None:
-        """Compare a token with those returned before its call or, if `overlapping`, before its expiry."""
-        until = grant.since + self.seconds if overlapping else grant.called
-        for other in earlier:
-            if grant.token == other.token or (
-                grant.token < other.token and other.returned <= until
-            ):
-                raise req.HIGHER_TOKEN.broken(
-                    f"{grant.client.id} received token {grant.token} at {grant.returned:.3f} s, after "
-                    f"{other.client.id} had received token {other.token} at {other.returned:.3f} s; "
-                    "expected a higher token",
-                    (other.operation, grant.operation),
-                )
-
-    def _was_overtaken(self, grant: Grant, name: str) -> bool:
-        """Return whether the lease expired and passed to another client before `acquire` returned.
-
-        No client can rule this out, because any reply may be late. Its lower token makes it harmless.
-        """
-        holder = self._held.get(name)
-        if holder is None:
-            return False
-        return grant.token < holder.token and grant.since + self.seconds <= holder.returned
-
-    def _check_duration(self, grant: Grant, name: str) -> None:
-        other = self._held.get(name)
-        if other and grant.returned < other.since + self.seconds:
-            puts = self._put_times(grant.client, grant.since)
-            if puts and puts[-1] + self.seconds <= other.since:  # rule 3 allows such a late return
-                raise req.HIGHER_TOKEN.broken(
-                    f"{grant.client.id} received token {grant.token} at {grant.returned:.3f} s for a "
-                    f"lease that had expired and passed to {other.client.id}; expected a token below "
-                    f"{other.client.id}'s, {other.token}",
-                    (other.operation, grant.operation),
-                )
-            raise req.FULL_DURATION.broken(
-                f"{grant.client.id} acquired the lease {name!r} at {grant.returned:.3f} s, although "
-                f"{other.client.id} has held it only since {other.since:.3f} s; "
-                f"expected the lease to last {self.seconds:g} s",
-                (other.operation, grant.operation),
-            )
-
     def _put_times(self, client: Client, since: float) -> list[float]:
         """Return the times of the applied puts from the client's process. Each may start a lease."""
         requests = self.store.requests
         recent = requests[bisect_left(requests, since, key=lambda request: request.now) :]
         return [each.now for each in recent if each.client == client.member.id and each.applied]
-
-
-def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
-    """Return the mistake behind a failure, which may be a wrong token."""
-    causes, acquires = Causes(wire, req), evidence_of(error)
-    if not (cites(error, req.HIGHER_TOKEN) and acquires):
-        return causes.find(error)
-    mistake = causes.two_holders(*acquires)
-    if mistake.requirement is req.MAYBE_NOT_APPLIED:
-        # c1's put earns token 1. c2's is rejected and raises Maybe, and c2 returns token 1 too.
-        return mistake._replace(requirement=req.MAYBE_EARNS_NO_TOKEN)
-    # Of two acquires with the same token, the one with an accepted put has earned it.
-    accepted = {id(call.operation) for call, reply in wire.replies if reply.type == "put_ok"}
-    failed = min(reversed(acquires), key=lambda op: id(op) in accepted)
-    return causes.blame(req.HIGHER_TOKEN, "", failed)
 
 
 async def start(
@@ -262,7 +193,7 @@ async def start(
         "resource": Resource(cluster).id,
         "seconds": seconds,
     }
-    explain_failures(cluster, store.id, _find_mistake)
+    explain_failures(cluster, store.id, find_mistake)
     sessions = await cluster.clients(clients, LEASES, processes, **options)
     for session in sessions:
         cluster.set_label(session, "client")

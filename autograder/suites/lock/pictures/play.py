@@ -9,7 +9,8 @@ from autograder.checkers import MAYBE
 from autograder.play import game
 from autograder.play.goals import Goal
 from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color
-from autograder.suites.lock.harness.critical_sections import Client, start_resending
+from autograder.suites.lock.harness.clients import Client
+from autograder.suites.lock.harness.critical_sections import start_resending
 from autograder.suites.support.pictures.store_traffic import RoundTrip, StoreTraffic, key_table
 from autograder.suites.support.stores.fake_store import Put
 from autograder.testkit import Message

@@ -15,9 +15,10 @@ from random import Random
 
 from autograder.cluster.runner.audits import audit
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.explanations import Requirements
-from autograder.suites.lock.harness.critical_sections import Client, Contenders, CriticalSections
-from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES
+from autograder.suites.lock.harness.clients import Client
+from autograder.suites.lock.harness.contenders import Contenders
+from autograder.suites.lock.harness.critical_sections import CriticalSections
+from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES, SharedRequirements
 from autograder.suites.support.operations.traffic import HOP, Traffic
 from autograder.suites.support.scenarios.scripts import log_step
 from autograder.suites.support.stores.fake_store import (
@@ -47,7 +48,7 @@ class Schedule(ABC):
     """
 
     kind: str
-    requirements: Requirements
+    requirements: SharedRequirements
     expiry = 0.0  # seconds for which a client that holds nothing may still block the others
 
     def __init__(self, group: Contenders, store: FakeStore, maybe: bool = False) -> None:
