@@ -1,10 +1,10 @@
 """The gossip lab's tests: six challenges that use Maelstrom's protocol, from echo to transactions.
 
-Most tests run a workload from `autograder.maelstrom`, followed by scripted scenarios from
-the `*_scenarios.py` modules. The programs of a challenge share a `Contract`, which
-`harness.py` verifies at the end of a run. Each program's test of crashes also runs the
-scenarios of `generated.py` against that contract: the random walks of `fault_walks.py`, and
-the fixed orders of their steps in `sequences.py`.
+Most tests run a workload from `autograder.maelstrom`, followed by their challenge's scripted scenarios,
+such as those of `scenarios/broadcast.py`. The programs of a challenge share a `Contract`
+(`checks/contract.py`), which `harness/nodes.py` verifies at the end of a run. Each program's test of
+crashes also runs the scenarios of `scenarios/generated.py` against that contract: the random walks of
+`fault_walks.py`, and the fixed orders of their steps in `sequences.py`.
 """
 
 MODULES = (

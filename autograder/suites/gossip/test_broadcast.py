@@ -7,7 +7,7 @@ import asyncio
 from autograder.maelstrom.nemesis import only_between_servers
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.broadcast_performance import busiest_since
-from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.checks.workloads import check_history
 from autograder.suites.gossip.scenarios.broadcast import (
     check_catch_up_under_load,
     check_crash_points,

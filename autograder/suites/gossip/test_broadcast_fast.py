@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from autograder.maelstrom.nemesis import only_between_servers
 from autograder.suites.gossip.checks.broadcast_performance import check_performance
-from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.checks.workloads import check_history
 from autograder.suites.gossip.harness.outages import OUTAGE
 from autograder.suites.gossip.scenarios.broadcast import (
     check_broadcast_after_crash,

@@ -6,8 +6,7 @@ from dataclasses import replace
 
 from autograder.maelstrom.partitions import drop_links, links_between
 from autograder.maelstrom.services import SERVICES
-from autograder.suites.gossip.checks.workloads import check_all_succeeded
-from autograder.suites.gossip.explanations.causes import check_counter
+from autograder.suites.gossip.checks.workloads import check_all_succeeded, check_counter
 from autograder.suites.gossip.harness.nodes import drive, set_up
 from autograder.suites.gossip.harness.outages import extend_message_limit, long_outage
 from autograder.suites.gossip.scenarios.counters import (

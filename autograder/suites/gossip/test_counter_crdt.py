@@ -5,8 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from autograder.maelstrom.workload import Request
-from autograder.suites.gossip.checks.workloads import check_all_succeeded
-from autograder.suites.gossip.explanations.causes import check_counter
+from autograder.suites.gossip.checks.workloads import check_all_succeeded, check_counter
 from autograder.suites.gossip.harness.nodes import drive
 from autograder.suites.gossip.scenarios.counters import (
     add_while_isolated,

@@ -6,8 +6,7 @@ from random import Random
 from typing import Any
 
 from autograder.maelstrom.workload import Client, Request
-from autograder.suites.gossip.checks.workloads import check_all_succeeded
-from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.checks.workloads import check_all_succeeded, check_history
 from autograder.testkit import Cluster, Echo, Load, drive, enforces, points
 
 NODE = "gossip/echo.py:EchoNode"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.checks.workloads import check_history
 from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
 from autograder.suites.gossip.scenarios.log import (
     check_accepts_sends,

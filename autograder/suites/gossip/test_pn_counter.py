@@ -7,8 +7,8 @@ from dataclasses import replace
 
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip.checks.counter_contract import CounterContract
-from autograder.suites.gossip.checks.workloads import call, check_all_succeeded
-from autograder.suites.gossip.explanations.causes import check_counter
+from autograder.suites.gossip.checks.workloads import check_all_succeeded, check_counter
+from autograder.suites.gossip.harness.calls import call
 from autograder.suites.gossip.harness.nodes import drive
 from autograder.suites.gossip.harness.restarts import new_group
 from autograder.suites.gossip.scenarios.counters import (

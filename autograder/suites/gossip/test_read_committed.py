@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.checks.workloads import check_history
 from autograder.suites.gossip.harness.nodes import drive, start_pair
 from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
 from autograder.suites.gossip.scenarios.task_races import (

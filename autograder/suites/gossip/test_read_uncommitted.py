@@ -6,7 +6,7 @@ import asyncio
 from contextlib import nullcontext
 
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.checks.workloads import check_history
 from autograder.suites.gossip.harness.nodes import drive, start_pair
 from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
 from autograder.suites.gossip.scenarios.task_races import check_write_as_sender_ends

@@ -11,8 +11,8 @@ from pathlib import Path
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.id_contract import IdContract
-from autograder.suites.gossip.checks.workloads import call, check_all_succeeded
-from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.checks.workloads import check_all_succeeded, check_history
+from autograder.suites.gossip.harness.calls import call
 from autograder.suites.gossip.harness.nodes import drive
 from autograder.suites.gossip.harness.restarts import new_group
 from autograder.suites.gossip.scenarios.generated import with_generated_scenarios

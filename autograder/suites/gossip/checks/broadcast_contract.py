@@ -12,10 +12,9 @@ from autograder.maelstrom.topology import TOPOLOGIES
 from autograder.maelstrom.workloads.broadcast import READ
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.contract import Contract
-from autograder.suites.gossip.checks.workloads import call
-from autograder.suites.gossip.explanations.causes import crashes
 from autograder.suites.gossip.explanations.evidence import describe_spread
-from autograder.suites.gossip.harness.calls import Body, Call, calls_of
+from autograder.suites.gossip.harness.calls import Call, JsonBody, call, calls_of
+from autograder.suites.gossip.harness.observations import crashes
 from autograder.suites.support.scenarios.scripts import log_step
 
 # The first messages of series. The handout gives no range, so they fit a record of ten characters.
@@ -33,13 +32,13 @@ class BroadcastContract(Contract):
         for name in names:
             await call(self.cluster, name, {"type": "topology", "topology": topology})
 
-    def update(self, random: Random) -> Body:
+    def update(self, random: Random) -> JsonBody:
         return next(self._series(random))
 
-    def burst(self, random: Random, size: int) -> list[Body]:
+    def burst(self, random: Random, size: int) -> list[JsonBody]:
         return [*islice(self._series(random), size)]
 
-    def _series(self, random: Random) -> Iterator[Body]:
+    def _series(self, random: Random) -> Iterator[JsonBody]:
         for message in count(random.choice(_STARTS), random.choice((1, -1, 2))):
             if message not in self._used:
                 self._used.add(message)

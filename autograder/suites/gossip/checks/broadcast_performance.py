@@ -7,7 +7,7 @@ from collections import Counter
 from autograder.checkers import Operation
 from autograder.maelstrom.latency import between_servers
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.checks.workloads import check_history
 from autograder.testkit import Cluster, Run
 
 

@@ -1,4 +1,8 @@
-"""The base class of a challenge's contract, which all programs of that challenge share."""
+"""The base class of a challenge's contract, which all programs of that challenge share.
+
+A contract also generates the requests of a random walk, because its checks can judge only certain
+requests. For example, `check_serial` allows transactions to overlap only if they write new keys.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +11,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterable
 from random import Random
 
-from autograder.suites.gossip.harness.calls import Body
+from autograder.suites.gossip.harness.calls import JsonBody
 from autograder.testkit import Cluster, Violation
 from labs.node import RPCError
 
@@ -42,34 +46,34 @@ class Contract(ABC):
         """Choose the keys or values of a scenario."""
 
     @abstractmethod
-    def update(self, random: Random) -> Body:
+    def update(self, random: Random) -> JsonBody:
         """Generate a request that may change the state."""
 
-    def query(self, random: Random) -> Body:
+    def query(self, random: Random) -> JsonBody:
         """Generate a request that reads the state."""
         return {"type": "read"}
 
     @abstractmethod
-    def burst(self, random: Random, size: int) -> list[Body]:
+    def burst(self, random: Random, size: int) -> list[JsonBody]:
         """Generate small updates, of which none hides the loss of another."""
 
-    def plain_update(self, random: Random) -> Body:
+    def plain_update(self, random: Random) -> JsonBody:
         """Generate an update whose loss would show."""
         return self.burst(random, 1)[0]
 
-    def read_back(self, update: Body) -> Body:
+    def read_back(self, update: JsonBody) -> JsonBody:
         """Return a query that may show the effect of an update."""
         return self.query(Random(0))
 
-    def related_updates(self, random: Random) -> list[Body]:
+    def related_updates(self, random: Random) -> list[JsonBody]:
         """Generate a series in which later updates may seem to make earlier ones redundant."""
         return [self.update(random) for _ in range(3)]
 
-    def boundary_updates(self, node: str) -> Iterable[Body]:
+    def boundary_updates(self, node: str) -> Iterable[JsonBody]:
         """Return updates for a node that cover the unusual keys and values, in case no walk drew them."""
         return []
 
-    def may_fail(self, body: Body, error: RPCError) -> bool:
+    def may_fail(self, body: JsonBody, error: RPCError) -> bool:
         """Return whether a request to a running node may end with this error during a walk."""
         return True
 

@@ -7,10 +7,9 @@ from random import Random
 from autograder.maelstrom.workloads.counters import READ
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.contract import Contract
-from autograder.suites.gossip.checks.workloads import call
-from autograder.suites.gossip.explanations.causes import crashes
 from autograder.suites.gossip.explanations.lost_additions import diagnose_count
-from autograder.suites.gossip.harness.calls import Body, calls_of
+from autograder.suites.gossip.harness.calls import JsonBody, call, calls_of
+from autograder.suites.gossip.harness.observations import crashes
 from labs.node import RPCError
 
 _MAX_SUMS = 50_000
@@ -21,7 +20,7 @@ class CounterContract(Contract):
 
     signs: tuple[int, ...] = (1,)
 
-    def may_fail(self, body: Body, error: RPCError) -> bool:
+    def may_fail(self, body: JsonBody, error: RPCError) -> bool:
         return False
 
     def begin_scenario(self, number: int, random: Random) -> None:
@@ -29,13 +28,13 @@ class CounterContract(Contract):
         self._amount = random.randrange(100, 1000)
         self._other = random.choice((0, 0, 1, 2**32 + number))
 
-    def update(self, random: Random) -> Body:
+    def update(self, random: Random) -> JsonBody:
         amount = random.choice(
             (self._amount, self._amount, self._other, *random.sample(range(1000), 2))
         )
         return {"type": "add", "delta": random.choice(self.signs) * amount}
 
-    def burst(self, random: Random, size: int) -> list[Body]:
+    def burst(self, random: Random, size: int) -> list[JsonBody]:
         return [{"type": "add", "delta": random.choice(self.signs) * self._amount}] * size
 
     async def check_state(self, overdue: bool) -> None:
@@ -63,11 +62,11 @@ class PNCounterContract(CounterContract):
 
     signs = 1, -1
 
-    def related_updates(self, random: Random) -> list[Body]:
+    def related_updates(self, random: Random) -> list[JsonBody]:
         first = random.choice(self.signs) * self._amount
         return [{"type": "add", "delta": delta} for delta in (first, -first, -first, 0)]
 
-    def boundary_updates(self, node: str) -> list[Body]:
+    def boundary_updates(self, node: str) -> list[JsonBody]:
         own = (
             add for add in calls_of(self.cluster, "add") if add.node == node and add.acknowledged
         )
@@ -77,13 +76,13 @@ class PNCounterContract(CounterContract):
 class StoredCounterContract(CounterContract):
     """The contract of the counter in `seq-kv`."""
 
-    def may_fail(self, body: Body, error: RPCError) -> bool:
+    def may_fail(self, body: JsonBody, error: RPCError) -> bool:
         return True
 
     async def end_scenario(self) -> None:
         await self.verify_at_deadline()  # repeated reads would refresh a stale view of the store
 
-    def related_updates(self, random: Random) -> list[Body]:
+    def related_updates(self, random: Random) -> list[JsonBody]:
         return [{"type": "add", "delta": random.randrange(10_000, 100_000)}]
 
 

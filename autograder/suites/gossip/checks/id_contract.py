@@ -7,23 +7,23 @@ from random import Random
 from autograder.checkers.explanations import at
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.contract import Contract
-from autograder.suites.gossip.harness.calls import Body, Call, calls_of
+from autograder.suites.gossip.harness.calls import Call, JsonBody, calls_of
 from labs.node import RPCError
 
 
 class IdContract(Contract):
     """No two replies have the same id."""
 
-    def may_fail(self, body: Body, error: RPCError) -> bool:
+    def may_fail(self, body: JsonBody, error: RPCError) -> bool:
         return False
 
-    def update(self, random: Random) -> Body:
+    def update(self, random: Random) -> JsonBody:
         return {"type": "generate"}
 
-    def query(self, random: Random) -> Body:
+    def query(self, random: Random) -> JsonBody:
         return self.update(random)
 
-    def burst(self, random: Random, size: int) -> list[Body]:
+    def burst(self, random: Random, size: int) -> list[JsonBody]:
         return [self.update(random)] * size
 
     def check_replies(self) -> None:

@@ -17,8 +17,7 @@ from autograder.suites.gossip.checks.log_replies import (
     check_messages,
     stored_sends,
 )
-from autograder.suites.gossip.checks.workloads import call
-from autograder.suites.gossip.harness.calls import Body, calls_of
+from autograder.suites.gossip.harness.calls import JsonBody, call, calls_of
 from autograder.suites.support.scenarios.scripts import log_step
 
 # Keys that collide if a program joins them with a number, splits them or normalizes them.
@@ -35,13 +34,13 @@ class LogContract(Contract):
         self._keys = tuple(key.format(1 + number % 2) for key in (_KEYS[0], *others))
         self._repeated = random.choice(_MESSAGES)
 
-    def update(self, random: Random) -> Body:
+    def update(self, random: Random) -> JsonBody:
         if random.random() < 0.4 and (offsets := self._some_offsets(random)):
             return {"type": "commit_offsets", "offsets": offsets}
         message = random.choice((self._repeated, random.randrange(100, 1000)))
         return {"type": "send", "key": random.choice(self._keys), "msg": message}
 
-    def query(self, random: Random) -> Body:
+    def query(self, random: Random) -> JsonBody:
         keys = random.sample([*self._keys, "unused"], random.randint(1, len(self._keys) + 1))
         if random.random() < 0.5:
             return {"type": "list_committed_offsets", "keys": keys}
@@ -58,26 +57,28 @@ class LogContract(Contract):
             if key in stored and random.random() < 0.8
         }
 
-    def burst(self, random: Random, size: int) -> list[Body]:
+    def burst(self, random: Random, size: int) -> list[JsonBody]:
         return [{"type": "send", "key": self._keys[0], "msg": 1000 + n} for n in range(size)]
 
-    def boundary_updates(self, node: str) -> Iterator[Body]:
+    def boundary_updates(self, node: str) -> Iterator[JsonBody]:
         for key, message in zip(_KEYS, _MESSAGES, strict=True):
             yield {"type": "send", "key": key.format(1), "msg": message}
         yield self._commit_latest()
 
-    def related_updates(self, random: Random) -> list[Body]:
+    def related_updates(self, random: Random) -> list[JsonBody]:
         """Send to keys that different nodes may own, and commit the latest offsets of all keys."""
         message = random.randrange(10_000, 100_000)
-        sends: list[Body] = [{"type": "send", "key": key, "msg": message} for key in _SPREAD_KEYS]
+        sends: list[JsonBody] = [
+            {"type": "send", "key": key, "msg": message} for key in _SPREAD_KEYS
+        ]
         commit = self._commit_latest()
         return [*sends, commit] if commit["offsets"] else sends
 
-    def _commit_latest(self) -> Body:
+    def _commit_latest(self) -> JsonBody:
         latest = {key: sends[-1][0] for key, sends in stored_sends(self.cluster).items()}
         return {"type": "commit_offsets", "offsets": latest}
 
-    def read_back(self, update: Body) -> Body:
+    def read_back(self, update: JsonBody) -> JsonBody:
         if update["type"] == "commit_offsets":
             return {"type": "list_committed_offsets", "keys": [*update["offsets"]]}
         sends = stored_sends(self.cluster).get(update["key"])

@@ -7,9 +7,8 @@ from contextlib import suppress
 from typing import Any
 
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.workloads import call
-from autograder.suites.gossip.explanations.causes import crashes
-from autograder.suites.gossip.harness.calls import calls_of
+from autograder.suites.gossip.harness.calls import call, calls_of
+from autograder.suites.gossip.harness.observations import crashes
 from autograder.testkit import Cluster, Member, Requirement
 from labs.node import RPCError
 

@@ -12,8 +12,8 @@ from autograder.checkers.history import short
 from autograder.maelstrom.rpc import Reply, Rpc
 from autograder.maelstrom.workloads.kafka import LIST_RPC, POLL_RPC, SEND_RPC, Offset
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.explanations.causes import crashes
 from autograder.suites.gossip.harness.calls import Call, calls_of
+from autograder.suites.gossip.harness.observations import crashes
 from autograder.testkit import Cluster, Requirement
 
 _Entries = list[tuple[int, Any]]

@@ -15,8 +15,7 @@ from autograder.suites.gossip.checks.transaction_replies import (
     check_serial,
     results_of,
 )
-from autograder.suites.gossip.checks.workloads import call
-from autograder.suites.gossip.harness.calls import Body, Call, calls_of
+from autograder.suites.gossip.harness.calls import Call, JsonBody, call, calls_of
 from autograder.suites.support.scenarios.scripts import log_step
 from autograder.testkit import Cluster
 from labs.node import RPCError
@@ -38,7 +37,7 @@ class _TransactionContract(Contract):
         self._keys = random.sample(keys, random.choice((2, 3, 6)))
         self._repeated = random.choice(self.values)
 
-    def update(self, random: Random) -> Body:
+    def update(self, random: Random) -> JsonBody:
         txn: list[list[Any]] = []
         for verb in random.choices(self.verbs, k=random.choice((1, 2, 3, 5))):
             key = random.choice(self._keys)
@@ -53,14 +52,14 @@ class _TransactionContract(Contract):
             txn.insert(random.randint(0, len(txn)), ["increment", self._keys[0], 1])
         return {"type": "txn", "txn": txn}
 
-    def query(self, random: Random) -> Body:
+    def query(self, random: Random) -> JsonBody:
         keys = random.choices(self._keys, k=random.randrange(4))
         return {"type": "txn", "txn": [["r", key, None] for key in keys]}
 
-    def burst(self, random: Random, size: int) -> list[Body]:
+    def burst(self, random: Random, size: int) -> list[JsonBody]:
         return [{"type": "txn", "txn": [["w", key, key]]} for key in islice(self._new_keys, size)]
 
-    def related_updates(self, random: Random) -> list[Body]:
+    def related_updates(self, random: Random) -> list[JsonBody]:
         """Overwrite the ends of a large transaction, all of a small one and half of another."""
         first, *middle, last, extra = islice(self._new_keys, _WIDE)
         key_sets = [first, *middle, last], [first], [first, last], [last, extra]
@@ -69,7 +68,7 @@ class _TransactionContract(Contract):
             for value, keys in enumerate(key_sets, start=1)
         ]
 
-    def boundary_updates(self, node: str) -> list[Body]:
+    def boundary_updates(self, node: str) -> list[JsonBody]:
         writes = (
             ["w", key, new] for key, value in enumerate(self.values, 500) for new in (5, value)
         )
@@ -96,10 +95,10 @@ class SerialContract(_TransactionContract):
     verbs = "r", "w", "append", "append"
     values = 0, 0, -1, 2**53 + 1, "", "a\nb", [7], [7], [[1], 2]
 
-    def may_fail(self, body: Body, error: RPCError) -> bool:
+    def may_fail(self, body: JsonBody, error: RPCError) -> bool:
         return error.definite  # `check_serial` decides whether it was invalid
 
-    def boundary_updates(self, node: str) -> list[Body]:
+    def boundary_updates(self, node: str) -> list[JsonBody]:
         appends = [["append", 499, value] for value in (None, *self.values)]
         own_list = [["w", 498, [7]], ["r", 498, None], ["append", 498, 8]]
         txns = ({"type": "txn", "txn": txn} for txn in (appends, own_list))
@@ -117,7 +116,7 @@ class UncommittedContract(_TransactionContract):
 
     allows_dirty_reads = True
 
-    def may_fail(self, body: Body, error: RPCError) -> bool:
+    def may_fail(self, body: JsonBody, error: RPCError) -> bool:
         return any(verb not in self.verbs for verb, _, _ in body["txn"])
 
     def check_replies(self) -> None:

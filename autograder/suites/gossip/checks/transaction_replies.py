@@ -10,8 +10,9 @@ from typing import Any
 from autograder.checkers.explanations import at
 from autograder.checkers.history import short
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.explanations.causes import crashes, requirement_for
+from autograder.suites.gossip.explanations.causes import requirement_for
 from autograder.suites.gossip.harness.calls import Call, calls_of
+from autograder.suites.gossip.harness.observations import crashes
 from autograder.testkit import Cluster, Requirement, Violation
 
 BURST_KEYS = 10_000  # the first key of a burst

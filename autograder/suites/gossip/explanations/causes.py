@@ -1,4 +1,4 @@
-"""The choice of the requirement that an anomaly in a workload's history breaks.
+"""The choice of the requirement that a failed request, or an anomaly in a history, breaks.
 
 An update that some node still lacks may only be late, which is a failure of progress. It counts as
 lost only if no node has it.
@@ -7,7 +7,6 @@ lost only if no node has it.
 from __future__ import annotations
 
 from itertools import pairwise
-from typing import Any
 
 from autograder.checkers import Finding, judge_transactions
 from autograder.checkers.calls import is_open, succeeded
@@ -15,9 +14,9 @@ from autograder.checkers.explanations import at
 from autograder.checkers.finding import fail
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.workloads import availability, program_of
 from autograder.suites.gossip.explanations.evidence import describe_counts, describe_spread
 from autograder.suites.gossip.explanations.lost_additions import diagnose_count
+from autograder.suites.gossip.harness.observations import crashes, forbidden_request, program_of
 from autograder.suites.gossip.harness.outages import extend_message_limit
 from autograder.testkit import Cluster, Requirement, Run, TxnListAppend, Violation
 
@@ -42,14 +41,20 @@ _ANOMALIES = {
 }
 _LOCAL = "wrong-echo", "null-id", "duplicate-id", "malformed-reply", "own-write-unseen"
 _ISOLATION = {"transactions": req.ONE_AT_A_TIME, "read_committed": req.NO_DIRTY_READS}
+_AVAILABILITY = {
+    "echo": req.ECHO_REPLIES,
+    "unique_ids": req.IDS_AVAILABLE,
+    **dict.fromkeys(("broadcast", "broadcast_fast", "broadcast_few"), req.BROADCAST_REPLIES),
+    "counter": req.COUNTER_REPLIES,
+    **dict.fromkeys(("counter_crdt", "pn_counter"), req.CRDT_AVAILABLE),
+    **dict.fromkeys(("log", "log_on_lin_kv", "log_efficient"), req.LOG_AVAILABLE),
+    "transactions": req.VALID_COMMITS,
+    **dict.fromkeys(("read_uncommitted", "read_committed"), req.STORE_AVAILABLE),
+}
 
 
-def check_history(run: Run) -> dict[str, Any]:
-    """Check a history like `Run.check`, and cite a requirement if it fails."""
-    try:
-        return run.check()
-    except Violation:
-        finding, _ = run.judge()
+def explain_anomaly(run: Run, finding: Finding) -> Violation:
+    """Return the failure for an anomaly, or for an earlier one that has caused it."""
     if finding.anomaly == "missing-element":
         finding = _find_crash_loss(run) or finding
     elif program_of(run.cluster) == "transactions":
@@ -61,20 +66,13 @@ def check_history(run: Run) -> dict[str, Any]:
     elif evidence and (len(run.nodes) == 1 or finding.anomaly in _LOCAL):
         last = max(evidence, key=lambda op: op.returned or 0)
         facts.update({"at_fault": last.node, "moment": last.returned})
-    raise _requirement(run, finding).broken(sentence, evidence, finding.cycle, **facts)
+    return _requirement(run, finding).broken(sentence, evidence, finding.cycle, **facts)
 
 
-async def check_counter(run: Run) -> None:
-    """Check a counter's history, and find out whether a wrong total is only stale."""
-    try:
-        check_history(run)
-    except Violation as error:
-        if run.judge()[0].anomaly != "wrong-total":
-            raise
-        requirement, nodes = await _for_wrong_total(run), [op.node for op in error.evidence]
-        raise requirement.broken(
-            f"{error}{describe_counts(run)}", error.evidence, involved=nodes
-        ) from None
+async def explain_wrong_total(run: Run, error: Violation) -> Violation:
+    """Return the failure for a counter's wrong total, after finding out whether it is only stale."""
+    requirement, nodes = await _for_wrong_total(run), [op.node for op in error.evidence]
+    return requirement.broken(f"{error}{describe_counts(run)}", error.evidence, involved=nodes)
 
 
 def _requirement(run: Run, finding: Finding) -> Requirement:
@@ -105,12 +103,6 @@ def requirement_for(cluster: Cluster, anomaly: str) -> Requirement:
 def isolation(cluster: Cluster) -> Requirement:
     """Return the isolation level that the nodes' program must provide."""
     return _ISOLATION.get(program_of(cluster), req.WRITE_ORDER)
-
-
-def crashes(cluster: Cluster, since: int = 0, node: str = "") -> list[int]:
-    """Return the times of the crashes of one node, or of all, from `since` on, in microseconds."""
-    events = (event for event in cluster.trace.events if event.kind == "crash")
-    return [event.now for event in events if event.now >= since and node in ("", event.node)]
 
 
 def _crashes_within(run: Run, finding: Finding) -> list[int]:
@@ -171,3 +163,11 @@ async def _for_wrong_total(run: Run) -> Requirement:
     extend_message_limit(run, _DELIVERY_TIME * len(run.nodes))
     acknowledged = sum(add.args[0] for add in adds if succeeded(add))
     return await diagnose_count(run.cluster, max(values), acknowledged, bool(crashes(run.cluster)))
+
+
+def availability(cluster: Cluster) -> Requirement:
+    """Return the requirement to cite for a request that has failed."""
+    program = program_of(cluster)
+    if program not in _AVAILABILITY:
+        return req.REPLIES
+    return req.NAMED_SERVICE if forbidden_request(cluster) else _AVAILABILITY[program]

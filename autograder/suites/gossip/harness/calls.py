@@ -1,4 +1,4 @@
-"""Every request of a client or of the test itself, and its reply, as the trace records them."""
+"""The requests of clients and of the test itself: sending them, and reading them from the trace."""
 
 from __future__ import annotations
 
@@ -11,10 +11,11 @@ from weakref import WeakKeyDictionary
 from autograder.checkers.explanations import at
 from autograder.maelstrom.latency import is_client
 from autograder.report.diagram_input import decode_body
-from autograder.testkit import Cluster, Event
+from autograder.suites.gossip.explanations.causes import availability
+from autograder.testkit import Cluster, Event, Member
 from labs.node import RPCError
 
-Body = dict[str, Any]
+JsonBody = dict[str, Any]
 _MAX_TEXT = 100  # characters of a request in a message
 
 
@@ -23,14 +24,14 @@ class Call:
     """A request, and its first reply even if the client had stopped waiting. Times are in microseconds."""
 
     node: str
-    body: Body
+    body: JsonBody
     sent: int
-    reply: Body
+    reply: JsonBody
     replied: int = 0
     acknowledged: bool = False
     rejected: bool = False  # with a definite error
 
-    def record(self, reply: Body, now: int) -> None:
+    def record(self, reply: JsonBody, now: int) -> None:
         """Store the reply and its outcome."""
         self.reply, self.replied = reply, now
         self.acknowledged = reply.get("type") == f"{self.body['type']}_ok"
@@ -45,7 +46,7 @@ class Call:
         return f"{describe(self.body)} (sent to {self.node} {at(self.sent)})"
 
 
-def describe(body: Body) -> str:
+def describe(body: JsonBody) -> str:
     """Format a request like a function call, such as `send("k1", 9)`."""
     fields = [value for name, value in body.items() if name not in ("type", "msg_id")]
     text = json.dumps(fields, ensure_ascii=False)[1:-1]
@@ -93,3 +94,21 @@ def forget_replies(cluster: Cluster, since: int) -> None:
     for call in calls_of(cluster):
         if call.replied >= since:
             call.record({}, 0)
+
+
+async def call(cluster: Cluster, node: Member | str, body: dict[str, Any]) -> Any:
+    """Send a request like `Cluster.call`, and cite a requirement if its error ends the test."""
+    try:
+        return await cluster.call(node, body)
+    except RPCError:
+        with availability(cluster).checking(involved=[node if isinstance(node, str) else node.id]):
+            raise
+
+
+async def attempt(cluster: Cluster, node: Member | str, body: dict[str, Any]) -> bool:
+    """Send a request that may fail, and return whether it succeeded. A contract judges its reply."""
+    try:
+        await cluster.call(node, body)
+    except RPCError:
+        return False
+    return True

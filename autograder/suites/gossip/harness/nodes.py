@@ -24,7 +24,7 @@ from autograder.suites.gossip.checks.transaction_contract import (
     SerialContract,
     UncommittedContract,
 )
-from autograder.suites.gossip.checks.workloads import program_of
+from autograder.suites.gossip.harness.observations import program_of
 from autograder.testkit import Cluster, Event, Member, Run, verify_at_end
 
 _P = ParamSpec("_P")

@@ -7,8 +7,7 @@ from collections.abc import AsyncIterator
 from typing import Any
 
 from autograder.maelstrom.stores import Sequential
-from autograder.suites.gossip.checks.workloads import call
-from autograder.suites.gossip.harness.calls import forget_calls, forget_replies
+from autograder.suites.gossip.harness.calls import call, forget_calls, forget_replies
 from autograder.suites.storage.checks.recovery import files_of, power_failures, record_steps
 from autograder.testkit import Cluster, Member, Services, SimulatedDisk
 

@@ -11,7 +11,7 @@ from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.broadcast_contract import BroadcastContract
-from autograder.suites.gossip.checks.workloads import attempt, call
+from autograder.suites.gossip.harness.calls import attempt, call
 from autograder.suites.gossip.harness.outages import long_outage
 from autograder.suites.gossip.harness.restarts import each_crash_point
 from autograder.suites.gossip.scenarios.broadcast_faults import (

@@ -13,8 +13,8 @@ from random import Random
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.nemesis import only_between_servers
 from autograder.suites.gossip.checks.contract import Contract
-from autograder.suites.gossip.checks.workloads import availability
-from autograder.suites.gossip.harness.calls import Body, describe
+from autograder.suites.gossip.explanations.causes import availability
+from autograder.suites.gossip.harness.calls import JsonBody, describe
 from autograder.suites.gossip.harness.outages import other_servers
 from autograder.suites.support.scenarios.walks import Walk, action
 from autograder.testkit import DIE, GO, CrashDecision, FileAccess, Member, Message, rules
@@ -69,7 +69,7 @@ class CrashWalk(Walk):
         """Choose a running node. One is preferred, because most bugs need several events at a node."""
         return random.choice([n for n in (*self.nodes, *[self._favorite] * 2) if n.running])
 
-    async def attempt(self, node: Member, body: Body) -> RPCError | None:
+    async def attempt(self, node: Member, body: JsonBody) -> RPCError | None:
         """Send a request, wait briefly, and return its error. The contract also sees a later reply."""
         try:
             await self.cluster.call(node, body, self.contract.timeout + _TRANSIT)
@@ -77,18 +77,18 @@ class CrashWalk(Walk):
             return error
         return None
 
-    async def request(self, node: Member, body: Body, note: str = "") -> None:
+    async def request(self, node: Member, body: JsonBody, note: str = "") -> None:
         """Send a request, and check that it fails only if the contract allows that."""
         self.log(f"{node.id} receives {describe(body)}{note}")
         self._check_available(node, body, await self.attempt(node, body))
 
-    async def submit(self, node: Member, body: Body) -> None:
+    async def submit(self, node: Member, body: JsonBody) -> None:
         """Send a request, and continue even if it is still pending."""
         self.log(f"{node.id} receives {describe(body)}")
         with suppress(RPCError):
             await self.cluster.call(node, body, 2 * _TRANSIT)
 
-    def _check_available(self, node: Member, body: Body, error: RPCError | None) -> None:
+    def _check_available(self, node: Member, body: JsonBody, error: RPCError | None) -> None:
         contract = self.contract
         if error and node.running and not contract.may_fail(body, error):
             is_silent = isinstance(error, CallTimeout)
@@ -98,7 +98,7 @@ class CrashWalk(Walk):
                 involved=[node.id],
             )
 
-    async def send_burst(self, node: Member, bodies: list[Body]) -> bool:
+    async def send_burst(self, node: Member, bodies: list[JsonBody]) -> bool:
         """Send many updates until one is late or rejected, and return whether all succeeded."""
         size, self.has_backlog = len(bodies), True
         self.log(f"{node.id} receives up to {size} requests like {describe(bodies[0])}")

@@ -11,9 +11,10 @@ from autograder.cluster import seeds
 from autograder.cluster.runner.variants import Test, Variant
 from autograder.maelstrom.driver import set_up
 from autograder.maelstrom.latency import between_servers
-from autograder.suites.gossip.checks.workloads import check_services, program_of
+from autograder.suites.gossip.checks.workloads import check_services
 from autograder.suites.gossip.harness.calls import describe
 from autograder.suites.gossip.harness.nodes import allow_scripted_messages, contract_of
+from autograder.suites.gossip.harness.observations import program_of
 from autograder.suites.gossip.scenarios import sequences
 from autograder.suites.gossip.scenarios.fault_walks import CrashWalk, Held, NetworkWalk
 from autograder.suites.support.scenarios.pauses import PausePoint, pause_points

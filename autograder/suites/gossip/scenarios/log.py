@@ -21,8 +21,8 @@ from autograder.suites.gossip.checks.log_polls import (
     poll_all,
 )
 from autograder.suites.gossip.checks.log_replies import check_listings, check_messages
-from autograder.suites.gossip.checks.workloads import attempt, call
-from autograder.suites.gossip.explanations.causes import check_history
+from autograder.suites.gossip.checks.workloads import check_history
+from autograder.suites.gossip.harness.calls import attempt, call
 from autograder.suites.gossip.harness.nodes import drive, set_up
 from autograder.suites.gossip.harness.outages import other_servers
 from autograder.suites.gossip.harness.restarts import each_crash_point, new_group

@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.gossip.checks.log_contract import LogContract
 from autograder.suites.gossip.checks.log_polls import POLL_LAG_AFTER_FAULT
-from autograder.suites.gossip.checks.workloads import attempt
+from autograder.suites.gossip.harness.calls import attempt
 from autograder.suites.gossip.harness.outages import long_outage
 from autograder.suites.gossip.scenarios.log import RECOVERY_TIME, check_accepts_sends
 from autograder.suites.support.scenarios.scripts import log_step, script

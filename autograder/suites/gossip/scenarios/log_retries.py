@@ -6,7 +6,7 @@ import asyncio
 from contextlib import suppress
 
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.checks.workloads import attempt
+from autograder.suites.gossip.harness.calls import attempt
 from autograder.suites.gossip.scenarios.log import RECOVERY_TIME
 from autograder.testkit import DIE, GO, Cluster, CrashDecision, FileAccess, Member
 from labs.node import RPCError

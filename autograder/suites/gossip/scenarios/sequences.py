@@ -9,7 +9,7 @@ from collections.abc import Coroutine, Iterator
 from random import Random
 from typing import Any
 
-from autograder.suites.gossip.harness.calls import Body
+from autograder.suites.gossip.harness.calls import JsonBody
 from autograder.suites.gossip.scenarios.fault_walks import REWRITES, CrashWalk, Held, NetworkWalk
 
 Steps = Iterator[Coroutine[Any, Any, object]]
@@ -128,11 +128,11 @@ def grow(walk: CrashWalk, random: Random, size: int) -> Steps:
     first, last = order[0], order[-1]
     began = len(events := walk.cluster.trace.events)
 
-    async def build_backlog(bodies: list[Body], spare: list[Body]) -> None:
+    async def build_backlog(bodies: list[JsonBody], spare: list[JsonBody]) -> None:
         if not await walk.send_burst(first, bodies):
             await walk.send_burst(last, spare)  # it may own the key
 
-    async def crash_in_compaction(bodies: list[Body], skip: int) -> None:
+    async def crash_in_compaction(bodies: list[JsonBody], skip: int) -> None:
         with walk.killing(lambda access: access.event in REWRITES, skip) as killed:
             await walk.send_burst(first, bodies)
         await walk.restart(*killed, lose_power=skip % 2 == 0)

@@ -12,10 +12,11 @@ from autograder.checkers.explanations import at
 from autograder.checkers.history import no_answer
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.transaction_contract import UncommittedContract
-from autograder.suites.gossip.checks.workloads import availability, call
-from autograder.suites.gossip.explanations.causes import crashes, requirement_for
+from autograder.suites.gossip.explanations.causes import availability, requirement_for
 from autograder.suites.gossip.explanations.evidence import describe_spread
+from autograder.suites.gossip.harness.calls import call
 from autograder.suites.gossip.harness.nodes import start_pair
+from autograder.suites.gossip.harness.observations import crashes
 from autograder.suites.gossip.harness.outages import long_outage
 from autograder.suites.gossip.harness.restarts import each_crash_point, new_group
 from autograder.testkit import FAULTS, Cluster, Member, Requirement, Run, Verdict
