@@ -1,6 +1,6 @@
 """The suite of the `storage` lab, and the checks behind `autograder kv conformance`.
 
-Start reading at `conformance.py`, and then `crash_simulation.py`.
+Start reading at `checks/conformance.py`, and then `harness/crash_simulation.py` and `checks/recovery.py`.
 """
 
 MODULES = ("test_entries", "test_file", "test_disk", "test_crashes", "test_service")

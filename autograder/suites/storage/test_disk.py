@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from autograder.base.error_codes import STORAGE_FAILED
 from autograder.suites.storage import requirements as req
 from autograder.suites.storage.checks.conformance import (
-    Entry,
     describe_outcome,
     error_of,
     expect,
@@ -20,12 +20,10 @@ from autograder.suites.storage.checks.json_file import (
     disk_with,
     text_of,
 )
-from autograder.suites.storage.checks.recovery import (
-    describe_unsynced,
-    power_failures,
-    record_steps,
-)
-from autograder.suites.storage.harness.in_node import FAILED, NodeStorage, set_fault, start_storage
+from autograder.suites.storage.checks.recovery import describe_unsynced
+from autograder.suites.storage.harness.crash_simulation import power_failures, record_steps
+from autograder.suites.storage.harness.in_node import NodeStorage, set_fault, start_storage
+from autograder.suites.storage.harness.interface import Entry
 from autograder.testkit import Cluster, Requirement, SimulatedDisk, enforces, points
 from labs.node import KeyDoesNotExist, RPCError, Unavailable
 
@@ -243,7 +241,7 @@ async def read_entry(store: NodeStorage) -> dict[str, Entry]:
             "get('k') raised KeyDoesNotExist; expected the entry of an acknowledged put"
         ) from None
     except RPCError as error:
-        if error.code in (FAILED, Unavailable.code):
+        if error.code in (STORAGE_FAILED, Unavailable.code):
             return {}
         raise
 
@@ -251,8 +249,8 @@ async def read_entry(store: NodeStorage) -> dict[str, Entry]:
 def allowed_states(error: RPCError | None, read: dict[str, Entry]) -> list[dict[str, Entry]]:
     """Return the states allowed after a put that ended with `error` and a get that returned `read`."""
     if error is None or read == NEW:
-        return [NEW] if error is None or error.code == FAILED else []
-    if error.code == FAILED:
+        return [NEW] if error is None or error.code == STORAGE_FAILED else []
+    if error.code == STORAGE_FAILED:
         return [OLD, NEW]
     return [OLD] if error.code == Unavailable.code else []
 
@@ -263,6 +261,6 @@ def broken_by(recovered: dict[str, Entry], error: RPCError | None) -> Requiremen
         return req.CRASH_SAFE
     if error is None:
         return req.DURABLE_PUT
-    return {FAILED: req.DURABLE_READ, Unavailable.code: req.NO_EFFECT}.get(
+    return {STORAGE_FAILED: req.DURABLE_READ, Unavailable.code: req.NO_EFFECT}.get(
         error.code, req.ERROR_TYPE
     )

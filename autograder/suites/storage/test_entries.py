@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from autograder.suites.storage import requirements as req
 from autograder.suites.storage.checks import conformance
-from autograder.suites.storage.checks.conformance import Entry
 from autograder.suites.storage.checks.json_file import disk_with, text_of
 from autograder.suites.storage.harness.in_node import set_fault, start_storage
+from autograder.suites.storage.harness.interface import Entry
 from autograder.testkit import Cluster, enforces, points
 from labs.node import Unavailable
 from labs.node.disk import DiskOperation

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from autograder.base.error_codes import STORAGE_DAMAGED
 from autograder.suites.storage import requirements as req
 from autograder.suites.storage.checks.conformance import (
     TEXTS,
-    Entry,
     describe_outcome,
     error_of,
     expect_items,
@@ -20,14 +20,10 @@ from autograder.suites.storage.checks.json_file import (
     problem_with,
     text_of,
 )
-from autograder.suites.storage.checks.recovery import (
-    power_failures,
-    random_puts,
-    record_crash_points,
-    record_steps,
-    states_of,
-)
-from autograder.suites.storage.harness.in_node import DAMAGED, set_fault, start_storage
+from autograder.suites.storage.checks.recovery import random_puts, record_crash_points, states_of
+from autograder.suites.storage.harness.crash_simulation import power_failures, record_steps
+from autograder.suites.storage.harness.in_node import set_fault, start_storage
+from autograder.suites.storage.harness.interface import Entry
 from autograder.suites.storage.scenarios.service import start_server
 from autograder.testkit import Cluster, Member, enforces, points
 from labs.node import Disk, KeyDoesNotExist
@@ -97,7 +93,7 @@ async def test_damaged(cluster: Cluster) -> None:
         observed = f"{FILE} was corrupted ({what}), and opening it {describe_outcome(error)}"
         if error is None:
             raise req.DAMAGE_DETECTED.broken(f"{observed}; expected StorageDamaged")
-        if error.code != DAMAGED:
+        if error.code != STORAGE_DAMAGED:
             raise req.DAMAGE_REPORTED.broken(f"{observed}; expected StorageDamaged")
         req.DAMAGE_NAMED.check(
             FILE in error.text, f"{observed}; expected the error to name the file"

@@ -9,7 +9,7 @@ from typing import Any
 
 from autograder.cluster import Cluster
 from autograder.cluster.disk import SimulatedDisk
-from autograder.suites.storage.checks.recovery import power_failures, record_steps
+from autograder.suites.storage.harness.crash_simulation import power_failures, record_steps
 from book.figures.drawing import Tone, captioned
 from book.figures.page import Figure
 from book.figures.runs import PROGRAMS, run

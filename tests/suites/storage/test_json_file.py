@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from autograder.cluster.runner.violation import record_of
-from autograder.suites.storage.checks.conformance import Entry
 from autograder.suites.storage.checks.json_file import check_complete
+from autograder.suites.storage.harness.interface import Entry
 from autograder.testing import Kind, Violation
 
 STATES = [{"k": Entry("v", 1)}]

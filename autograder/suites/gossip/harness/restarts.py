@@ -8,7 +8,11 @@ from typing import Any
 
 from autograder.maelstrom.stores import Sequential
 from autograder.suites.gossip.harness.calls import call, forget_calls, forget_replies
-from autograder.suites.storage.checks.recovery import files_of, power_failures, record_steps
+from autograder.suites.storage.harness.crash_simulation import (
+    files_of,
+    power_failures,
+    record_steps,
+)
 from autograder.testkit import Cluster, Member, Services, SimulatedDisk
 
 _DRAIN = 1.0  # seconds after which no message of the old group is in flight

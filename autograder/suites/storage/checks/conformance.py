@@ -2,8 +2,8 @@
 
 A check is a coroutine function that takes a `Store` with an empty disk, and raises `AssertionError`
 if it observes a violation. Its docstring is the guarantee that users see. The suite runs the
-backend inside a node (`in_node.py`), and `autograder kv conformance FILE.py:Class` runs it on a
-real directory (`in_process.py`).
+backend inside a node (`harness/in_node.py`), and `autograder kv conformance FILE.py:Class` runs it on
+a real directory (`harness/in_process.py`).
 """
 
 from __future__ import annotations
@@ -11,14 +11,14 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from dataclasses import replace
 from random import Random
-from typing import Any, NamedTuple, Protocol
+from typing import Any
 
-from autograder.base.error_codes import STORAGE_DAMAGED, STORAGE_FAILED, ErrorTable
+from autograder.base.error_codes import STORAGE_DAMAGED, ErrorTable
 from autograder.suites.storage import requirements as req
+from autograder.suites.storage.harness.interface import Entry, Store
 from autograder.testkit import Kind, Requirement
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
-FAILED, DAMAGED = STORAGE_FAILED, STORAGE_DAMAGED
 _ERRORS = ErrorTable("storage")  # the checks also run outside a cluster
 MIB = 1 << 20
 MANY_KEYS = 200
@@ -28,32 +28,6 @@ TEXTS = (
     *("<version>", "{value}", "%(key)s", "$value"),
     *("a\u0308", "ß", "ﬀ", "日本語", "\uffff", "\U0001f984", "x" * 500, "x" * 600, "ü" * 300),
 )
-
-
-class Entry(NamedTuple):
-    """The value and version of a key; see `storage/storage.py`."""
-
-    value: str
-    version: int
-
-
-Entries = list[tuple[str, Entry]]
-
-
-class Store(Protocol):
-    """The interface through which a check uses a backend. Its methods raise the backend's exceptions."""
-
-    async def open(self) -> None:
-        """Create a new storage object on the disk, without closing an earlier one."""
-
-    async def close(self) -> None:
-        """Close the most recently created storage object."""
-
-    async def get(self, key: str) -> Entry: ...
-
-    async def put(self, key: str, value: str, version: int) -> None: ...
-
-    async def items(self, *prefix: str) -> Entries: ...
 
 
 Check = Callable[[Store], Coroutine[Any, Any, None]]
@@ -337,7 +311,7 @@ async def expect_error(
 
 def unexpected(error: RPCError, method: str) -> Requirement:
     """Return the requirement that a method of `Store` or `CrashStore` broke by raising an error."""
-    if error.code == DAMAGED:
+    if error.code == STORAGE_DAMAGED:
         return req.CRASH_SAFE if method == "recover" else req.VALID_FILE
     if error.code in (KeyDoesNotExist.code, PreconditionFailed.code):
         return req.VALID_CALL if method == "put" else req.STORED_ENTRIES

@@ -1,7 +1,7 @@
 """Crash-safety checks for backends that keep their files on the node's disk.
 
 They work like the checks in `conformance.py`, but take a storage on a simulated disk and explore
-its crash points (`crash_simulation.py`). `random` chooses the puts and the effect of each power
+its crash points (`recovery.py`). `random` chooses the puts and the effect of each power
 failure.
 """
 
@@ -14,13 +14,12 @@ from typing import Any
 from autograder.suites.storage import requirements as req
 from autograder.suites.storage.checks.conformance import describe_difference
 from autograder.suites.storage.checks.recovery import (
-    CrashStore,
     RecoveryChecker,
-    power_failures,
     random_puts,
     record_crash_points,
-    record_steps,
 )
+from autograder.suites.storage.harness.crash_simulation import power_failures, record_steps
+from autograder.suites.storage.harness.interface import CrashStore
 
 LONG = 70_000 * "x"  # larger than a typical write buffer
 

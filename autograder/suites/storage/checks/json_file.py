@@ -11,7 +11,8 @@ import msgspec
 from autograder.checkers import Operation
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.checks.conformance import Entry, describe_difference, short
+from autograder.suites.storage.checks.conformance import describe_difference, short
+from autograder.suites.storage.harness.interface import Entry
 from autograder.testkit import SimulatedDisk
 from labs.node import Disk
 

@@ -1,74 +1,28 @@
-"""Simulation of a crash at every disk operation, and checks of the state that the storage recovers.
+"""The crash points of a series of puts, and the check of the state that a storage recovers from each.
 
-While a storage runs a series of puts, its disk is copied before each operation and halfway through
-each write. Each copy is a *crash point*. The storage is then reopened on every copy, either
-unchanged, as after a kill, or after a simulated power failure. Pillai et al. explore crash states
-in the same way (All File Systems Are Not Created Equal, OSDI 2014, section 3).
+A *crash point* is a copy of the disk from `harness/crash_simulation.py`, with the number of puts that
+had been acknowledged by then.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass
+from collections.abc import Sequence
 from random import Random
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from autograder.checkers import Operation
 from autograder.suites.storage import requirements as req
 from autograder.suites.storage.checks.conformance import (
-    Entry,
-    Store,
     describe_difference,
     has_inflated_version,
     put,
     short,
     unexpected,
 )
+from autograder.suites.storage.harness.crash_simulation import Files, files_of, record_steps
+from autograder.suites.storage.harness.interface import Contents, CrashStore, Entry
 from autograder.testkit import SimulatedDisk
-from labs.node import Disk, RPCError
-from labs.node.disk import DiskOperation
-
-Entries = dict[str, Entry]
-Files = tuple[tuple[str, bytes], ...]  # after a power failure, this is the whole state of a disk
-
-# The wording of disk operations in failure messages. A file name follows, if the operation has one.
-OPERATION_PHRASES = {
-    "create": "the creation of",
-    "append": "the write to",
-    "fsync": "the fsync of",
-    "replace": "the rename of",
-    "remove": "the removal of",
-    "lock": "the locking of",
-    "unlock": "the unlocking of",
-    "sync": "the directory sync",
-    "names": "the directory listing",
-}
-
-
-class CrashStore(Store, Protocol):
-    """A `Store` on a simulated disk, which a check can inspect and replace with a crashed state."""
-
-    simulated: SimulatedDisk
-
-    @property
-    def now(self) -> int:
-        """The current time in microseconds, on the clock of the history."""
-
-    def disk_times(self, since: int) -> Sequence[int]:
-        """Return the times of the disk operations after `since`, if the store records them."""
-
-    def announce_crash(self, how: str) -> None:
-        """Describe a simulated crash in advance, in case the recovery ends the storage's process."""
-
-    def record_crash(self, at: int, how: str) -> None:
-        """Record the simulated crash that made a check fail. It happened at time `at`."""
-
-    def last_call(self) -> tuple[Operation, ...]:
-        """Return the most recent call as a failure's evidence, if the store records its calls."""
-
-    async def recover(self) -> Entries:
-        """Reopen the storage, as after a kill, and return its entries."""
+from labs.node import RPCError
 
 
 class Put(NamedTuple):
@@ -100,9 +54,9 @@ def random_puts(random: Random, number: int) -> list[Put]:
     return puts
 
 
-def states_of(puts: Sequence[Put]) -> list[Entries]:
+def states_of(puts: Sequence[Put]) -> list[Contents]:
     """Return the storage's expected contents before the first put and after each put."""
-    states: list[Entries] = [{}]
+    states: list[Contents] = [{}]
     for key, value, version in puts:
         states.append({**states[-1], key: Entry(value, version + 1)})
     return states
@@ -134,66 +88,6 @@ async def record_crash_points(store: CrashStore, puts: Sequence[Put]) -> list[Cr
     return crash_points
 
 
-@dataclass(frozen=True)
-class Moment:
-    """The time just before a disk operation or halfway through it: "before the fsync of a"."""
-
-    operation: DiskOperation
-    is_halfway: bool = False
-
-    def __str__(self) -> str:
-        return f"{'during' if self.is_halfway else 'before'} {_describe_operation(self.operation)}"
-
-
-@contextmanager
-def record_steps(
-    disk: SimulatedDisk, on_copy: Callable[[], None] = lambda: None
-) -> Iterator[list[tuple[SimulatedDisk, Moment]]]:
-    """Copy a disk before each operation and halfway through each write, and call `on_copy` each time.
-
-    Yields:
-        A growing list of the copies, each with the moment at which it was made.
-    """
-    steps: list[tuple[SimulatedDisk, Moment]] = []
-
-    def record(operation: DiskOperation) -> None:
-        steps.append((disk.copy(), Moment(operation)))
-        on_copy()
-        if operation.verb == "append":
-            half = disk.copy()
-            half.perform(_half_of(operation))
-            steps.append((half, Moment(operation, is_halfway=True)))
-            on_copy()
-
-    disk.before = record
-    try:
-        yield steps
-    finally:
-        disk.before = None
-
-
-def _half_of(operation: DiskOperation) -> DiskOperation:
-    """Return the first half of a write."""
-    return DiskOperation("append", operation.name, operation.data[: len(operation.data) // 2])
-
-
-def _describe_operation(operation: DiskOperation) -> str:
-    """Describe a disk operation, for example as "the write to store.json"."""
-    phrase = OPERATION_PHRASES.get(operation.verb, f"the {operation.verb} of")
-    return f"{phrase} {operation.name}" if operation.name else phrase
-
-
-def power_failures(disk: SimulatedDisk, random: Random, number: int) -> Iterator[SimulatedDisk]:
-    """Simulate `number` power failures on copies of `disk`, and yield each distinct result once."""
-    before, seen = disk.copy(), set[Files]()
-    for _ in range(number):
-        crashed = before.copy()
-        crashed.lose_power(random)
-        if (files := files_of(crashed)) not in seen:
-            seen.add(files)
-            yield crashed
-
-
 def describe_unsynced(disk: SimulatedDisk) -> str:
     """Describe the data that no fsync has made durable, as a parenthesis, or return ""."""
     files = ", ".join(
@@ -202,12 +96,6 @@ def describe_unsynced(disk: SimulatedDisk) -> str:
         if file.synced < len(file.data)
     )
     return files and f" (unsynced at the crash: {files})"
-
-
-def files_of(disk: SimulatedDisk) -> Files:
-    """Return the names and contents of a disk's files."""
-    files = Disk(disk.perform)
-    return tuple((name, files.open(name).read()) for name in files.names())
 
 
 def _at_risk(crashed: SimulatedDisk, point: CrashPoint) -> str:
@@ -222,16 +110,16 @@ class RecoveryChecker:
         self._store = store
         self._puts = puts
         self._states = states_of(puts)
-        self._checked: dict[tuple[int, Files], Entries] = {}
+        self._checked: dict[tuple[int, Files], Contents] = {}
 
-    async def check_power_loss(self, disk: SimulatedDisk, point: CrashPoint, how: str) -> Entries:
+    async def check_power_loss(self, disk: SimulatedDisk, point: CrashPoint, how: str) -> Contents:
         """Run `check`, but reuse the result if an earlier power failure left the same files."""
         key = point.done, files_of(disk)
         if key not in self._checked:
             self._checked[key] = await self.check(disk, point, how)
         return self._checked[key]
 
-    async def check(self, disk: SimulatedDisk, point: CrashPoint, how: str) -> Entries:
+    async def check(self, disk: SimulatedDisk, point: CrashPoint, how: str) -> Contents:
         """Reopen the storage on `disk` and return its entries. `how` describes the crash.
 
         Raises:
@@ -258,7 +146,7 @@ class RecoveryChecker:
             )
         return recovered
 
-    def _describe_loss(self, recovered: Entries, done: int) -> str:
+    def _describe_loss(self, recovered: Contents, done: int) -> str:
         """Name the first lost put if `recovered` is an earlier state, or else the first wrong key."""
         for n, state in enumerate(self._states[:done]):
             if recovered == state:

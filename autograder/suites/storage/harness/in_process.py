@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from autograder.checkers import Operation
-from autograder.suites.storage.checks.conformance import Entries, Entry
+from autograder.suites.storage.harness.interface import Entries, Entry
 from autograder.testkit import SimulatedDisk
 from labs.node import Disk
 from labs.node.disk import FolderDisk

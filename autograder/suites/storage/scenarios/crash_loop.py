@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.checks.conformance import Entry, describe_difference
+from autograder.suites.storage.checks.conformance import describe_difference
 from autograder.suites.storage.harness.in_node import NodeStorage
+from autograder.suites.storage.harness.interface import Entry
 from autograder.testkit import DIE, GO, Cluster, CrashDecision, FileAccess, SessionLost
 from labs.node import Disk
 
