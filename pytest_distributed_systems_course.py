@@ -69,9 +69,10 @@ def pytest_load_initial_conftests(
 def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectReport | None:
     """Reject the tests of an own lab that the run did not select, because they cannot start its nodes."""
     if type(collector) is pytest.Module and collector.config.pluginmanager.has_plugin(_PLUGIN):
-        from autograder.base.catalog import LABS
-
         for lab in _own_labs(collector.path):
+            # Not imported sooner, because the plugin may be that of an early handout, which lacks it.
+            from autograder.base.catalog import LABS
+
             if lab.name not in LABS:
                 advice = f"To test this lab, run: pytest {shlex.quote(os.path.relpath(lab))}"
                 return pytest.CollectReport(collector.nodeid, "failed", advice, [])

@@ -207,3 +207,14 @@ def test_released_entry_point_still_works(work: Path, tmp_path: Path) -> None:
     stale = environment(tmp_path / "site", {"autograder.plugin": "autograder.plugin"})
     write(work, {"tests/storage/test_it.py": PASSES})
     assert " 2 passed" in stale(work, f"tests labs/lock::{SUITE_TEST} --seed 1")
+
+
+def test_a_handout_with_its_own_early_autograder_is_tested(installed: Run, tmp_path: Path) -> None:
+    """Such a handout has no entry point, so the installed one runs with the handout's modules."""
+    files = {
+        "pytest.ini": "[pytest]\npythonpath = .\naddopts = -p autograder.plugin\n",
+        "autograder/__init__.py": "",
+        "autograder/plugin.py": "",
+        "tests/test_it.py": PASSES,
+    }
+    assert " 1 passed" in installed(write(tmp_path, files), "tests")
