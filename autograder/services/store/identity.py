@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-from binascii import crc32
 from collections.abc import Mapping
 from pathlib import Path
 
 import msgspec
 
-from autograder.base.atomic_files import replace_file
-from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
+from autograder.services.store.errors import DirectoryRejected
+from autograder.services.store.sealed_file import SealedFile
 from labs.node.hosts.tcp import Address
 
 FILE = "store.identity"
-FORMAT = 1
 
 
 class Identity(msgspec.Struct, frozen=True):
@@ -46,13 +44,13 @@ class Identity(msgspec.Struct, frozen=True):
         raise DirectoryRejected(f"{problem} Nothing was changed.")
 
 
-class _Version(msgspec.Struct):
-    format: int
-
-
-class _Stored(_Version):
-    identity: Identity
-    checksum: int
+_STORED = SealedFile(
+    FILE,
+    "identity",
+    Identity,
+    format=1,
+    remedy="delete it, and start the server with its original arguments",
+)
 
 
 def format_peers(peers: Mapping[str, Address]) -> str:
@@ -65,30 +63,9 @@ def format_peers(peers: Mapping[str, Address]) -> str:
 
 def read_identity(directory: Path) -> Identity | None:
     """Return the directory's identity, or None if it has none yet."""
-    try:
-        data = (directory / FILE).read_bytes()
-        version = msgspec.json.decode(data, type=_Version).format
-        if version > FORMAT:
-            raise DirectoryRejected(
-                f"{directory / FILE} has format {version}, but this version reads formats up to "
-                f"{FORMAT}. Upgrade the autograder. If no later version has used the directory, this "
-                "file is damaged: delete it, and start the server with its original arguments. "
-                "Nothing was changed."
-            )
-        stored = msgspec.json.decode(data, type=_Stored)
-    except FileNotFoundError:
-        return None
-    except (msgspec.DecodeError, UnicodeDecodeError) as error:
-        raise DirectoryDamaged(f"{FILE} cannot be parsed ({error})") from None
-    if stored != _seal(stored.identity):
-        raise DirectoryDamaged(f"{FILE} does not match its checksum")
-    return stored.identity
+    return _STORED.read(directory)
 
 
 def write_identity(directory: Path, identity: Identity) -> None:
     """Store the identity atomically and durably."""
-    replace_file(directory / FILE, msgspec.json.encode(_seal(identity)) + b"\n", durable=True)
-
-
-def _seal(identity: Identity) -> _Stored:
-    return _Stored(FORMAT, identity, crc32(msgspec.json.encode(identity)))
+    _STORED.write(directory, identity)

@@ -10,18 +10,13 @@ from __future__ import annotations
 
 import secrets
 import time
-from binascii import crc32
 from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-import msgspec
-
-from autograder.base.atomic_files import replace_file
-from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
+from autograder.services.store.sealed_file import SealedFile
 
 FILE = "store.members"
-FORMAT = 1
 
 
 class Member(NamedTuple):
@@ -96,41 +91,19 @@ def is_first_start(peers: Collection[str], lists: Mapping[str, Members], waited:
 # ---- the file ------------------------------------------------------------------------------------
 
 
-class _Version(msgspec.Struct):
-    format: int
-
-
-class _Stored(_Version):
-    members: Members
-    checksum: int
+_STORED = SealedFile(
+    FILE, "members", Members, format=1, remedy="see `autograder store recover --help`"
+)
 
 
 def read_members(directory: Path, names: Iterable[str]) -> Members:
     """Return the list of a directory in a group of these servers. It is empty if the directory is."""
-    try:
-        data = (directory / FILE).read_bytes()
-        version = msgspec.json.decode(data, type=_Version).format
-        if version > FORMAT:
-            raise DirectoryRejected(
-                f"{directory / FILE} has format {version}, but this version reads formats up to "
-                f"{FORMAT}. Upgrade the autograder. If no later version has used the directory, this "
-                "file is damaged: see `autograder store recover --help`. Nothing was changed."
-            )
-        stored = msgspec.json.decode(data, type=_Stored)
-    except FileNotFoundError:
-        files = (path for path in directory.glob("[!.]*") if path.name != f"{FILE}.new")
-        return implied_members(names) if any(path.is_file() for path in files) else {}
-    except (msgspec.DecodeError, UnicodeDecodeError) as error:
-        raise DirectoryDamaged(f"{FILE} cannot be parsed ({error})") from None
-    if stored != _seal(stored.members):
-        raise DirectoryDamaged(f"{FILE} does not match its checksum")
-    return stored.members
+    if (members := _STORED.read(directory)) is not None:
+        return members
+    files = (path for path in directory.glob("[!.]*") if path.name != f"{FILE}.new")
+    return implied_members(names) if any(path.is_file() for path in files) else {}
 
 
 def write_members(directory: Path, members: Members) -> None:
     """Store the list atomically and durably."""
-    replace_file(directory / FILE, msgspec.json.encode(_seal(members)) + b"\n", durable=True)
-
-
-def _seal(members: Members) -> _Stored:
-    return _Stored(FORMAT, members, crc32(msgspec.json.encode(members)))
+    _STORED.write(directory, members)
