@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from functools import partial
 
 from autograder.checkers import Operation
@@ -15,7 +15,7 @@ from autograder.testkit import Requirement, Violation
 
 
 def check_timestamps(
-    history: Collection[Operation], monitor: Monitor, key: str, seeds: Collection[Entry]
+    history: Iterable[Operation], monitor: Monitor, key: str, seeds: Collection[Entry]
 ) -> None:
     """Check that each put of a key has one timestamp, and that no timestamp has two values.
 
@@ -49,7 +49,7 @@ def check_timestamps(
 
 
 def _violation(
-    history: Collection[Operation],
+    history: Iterable[Operation],
     monitor: Monitor,
     key: str,
     seeds: Collection[Entry],
