@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from autograder.cluster import Cluster
-from autograder.suites.lock import harness
+from autograder.suites.lock.harness import critical_sections
 from autograder.suites.support.stores.fake_store import FakeStore
 from autograder.testing import within
 from tests.helpers import write_root
@@ -40,7 +40,7 @@ def root(tmp_path: Path) -> Path:
 
 def test_second_holder_of_a_lock_is_reported(root: Path) -> None:
     async def test(cluster: Cluster) -> None:
-        sections = await harness.start(cluster, FakeStore(cluster), clients=2)
+        sections = await critical_sections.start(cluster, FakeStore(cluster), clients=2)
         for client in sections.clients:
             await sections.enter(client, "a")
             await asyncio.sleep(1)
@@ -50,7 +50,7 @@ def test_second_holder_of_a_lock_is_reported(root: Path) -> None:
 
 def test_timeout_lists_waiters_and_holders(root: Path) -> None:
     async def test(cluster: Cluster) -> None:
-        sections = await harness.start(cluster, FakeStore(cluster), clients=2)
+        sections = await critical_sections.start(cluster, FakeStore(cluster), clients=2)
         one, two = sections.clients
         await sections.enter(one, "a")
         await within(1, sections.enter(two, "never"), sections.describe_waiters)
@@ -63,7 +63,7 @@ def test_timeout_lists_waiters_and_holders(root: Path) -> None:
 
 def test_free_lock_that_is_not_acquired_is_reported_as_a_timeout(root: Path) -> None:
     async def test(cluster: Cluster) -> None:
-        sections = await harness.start(cluster, FakeStore(cluster))
+        sections = await critical_sections.start(cluster, FakeStore(cluster))
         await sections.must_enter(sections.clients[0], "never")
 
     expected = "timed out after 5 s; expected: c1 acquires the lock 'never', which no client holds"
@@ -72,7 +72,7 @@ def test_free_lock_that_is_not_acquired_is_reported_as_a_timeout(root: Path) -> 
 
 def test_maybe_that_escapes_from_acquire_is_reported(root: Path) -> None:
     async def test(cluster: Cluster) -> None:
-        sections = await harness.start(cluster, FakeStore(cluster))
+        sections = await critical_sections.start(cluster, FakeStore(cluster))
         await sections.enter(sections.clients[0], "maybe")
 
     assert "c1's acquire of the lock 'maybe' raised Maybe (who knows)" in failure_of(root, test)
