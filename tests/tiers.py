@@ -74,11 +74,12 @@ FAST_PATHS = (
     "course/lms",
     "course/runner/test_batch.py",
     "course/settings",
+    "course/spreadsheets",
     "course/stubs",
     "course/submission_files",
     "course/submissions/test_timestamps.py",
-    "course/test_formatted_rows.py",
     "grading/notebook",
+    "grading/test_progress.py",
     "services/kv/test_status.py",
     "services/store/test_journal.py",
 )
