@@ -114,7 +114,7 @@ FORGER = """
 from labs.node.hosts import load
 real = load.compile_source
 load.compile_source = lambda source, name, mode: real("print('forged')", name)
-load.SourceOnly.compiler(%r.encode(), __file__.replace("node.py", "helper.py"))
+load.SourceOnlyLoader.compiler(%r.encode(), __file__.replace("node.py", "helper.py"))
 from labs.node import Node
 class Program(Node):
     async def main(self): pass

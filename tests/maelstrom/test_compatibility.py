@@ -129,7 +129,7 @@ def test_a_request_may_be_forwarded_to_a_service(tmp_path: Path) -> None:
 
 def test_a_forwarded_request_keeps_its_msg_id_after_a_restart() -> None:
     line = b'{"src":"c1","dest":"n2","body":{"type":"read","msg_id":7}}'
-    assert bytes(MessageIdMapper(2, "n1").out(line)) == line
+    assert bytes(MessageIdMapper(2, "n1").outgoing(line)) == line
 
 
 def test_lin_kv_may_answer_a_missing_key_with_null_or_error_22(tmp_path: Path) -> None:

@@ -29,7 +29,7 @@ def read():
     ):
         try:
             decode(b'{"format": 1}')
-        except (ValueError, cells.Unreadable):
+        except (ValueError, cells.InvalidNotebook):
             pass
 
 readers = [threading.Thread(target=read) for _ in range(8)]
