@@ -66,10 +66,17 @@ def test_steps_and_the_mode_are_read_whole(data: Path) -> None:
 
 
 @pytest.mark.slow
+def test_a_directory_that_was_never_updated_is_tested(data: Path) -> None:
+    assert "1 passed" in run(data / "student", "pytest labs/lock::test_nested --seeds 1")
+
+
+@pytest.mark.slow
 def test_an_update_keeps_the_mode_and_the_work(data: Path) -> None:
     student = data / "student"
     work = (student / "labs/lock/lock.py").read_bytes()
+    assert (student / "labs/_compat.py").exists()
     run(student, "autograder update --lab lock")
+    assert not (student / "labs/_compat.py").exists()
     manifest = read_manifest(student)
     assert manifest is not None
     assert manifest.guidance.mode == "design"

@@ -1,13 +1,19 @@
-"""Tests as an instructor could write them for 2e497e52, each with programs that it rejected there.
+"""Short tests that an instructor writes with the public harnesses accept and reject the right programs.
 
-The tests and the programs are model-written. This module must run unchanged in that release, so
-never adapt a test to a changed harness. Only the edits may follow the reference solutions.
+The tests and the programs are model-written.
 """
 
 from __future__ import annotations
 
-from autograder.testing import Cluster, kv, mapreduce, raft, replicated, twopc
-from tests.mutants.mutants import Edit
+from pathlib import Path
+
+import pytest
+
+from autograder.cluster.runner.variants import Test
+from autograder.testing import Cluster, Verdict, kv, mapreduce, raft, replicated, run_test, twopc
+from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
+
+pytestmark = pytest.mark.slow
 
 
 async def job_is_finished(cluster: Cluster) -> None:
@@ -112,3 +118,18 @@ MISTAKES = {
         "raised Maybe",
     ),
 }
+
+
+@pytest.mark.parametrize("test", [*dict.fromkeys(test for test, _, _ in MISTAKES.values())])
+def test_the_reference_is_accepted(test: Test) -> None:
+    outcome = run_test(test, SOLUTIONS, host="inline")
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+@pytest.mark.parametrize("mistake", MISTAKES)
+def test_a_mistake_is_rejected(mistake: str, tmp_path: Path) -> None:
+    test, edit, message = MISTAKES[mistake]
+    mutant = Mutant(Path(edit.file).parent.name, mistake, Recipe("", [test.__name__], [edit]))
+    outcome = run_test(test, apply(mutant, SOLUTIONS, tmp_path / "root"), host="inline")
+    assert outcome.verdict is Verdict.FAIL, outcome.seen
+    assert message in outcome.seen
