@@ -66,12 +66,6 @@ def detail_lines(judged: Judged, whole: bool = False) -> Iterator[str]:
         yield line(f"note: {note}", MAX_EVIDENCE)
 
 
-def lines_of(judged: Judged, whole: bool = False) -> Iterator[str]:
-    """Yield the complete text output."""
-    yield verdict_line(judged)
-    yield from detail_lines(judged, whole)
-
-
 def as_json(judged: Judged) -> dict[str, Any]:
     """Return the result in the form that book/own_system.md describes."""
     wrong = judged.finding.verdict is Verdict.FAIL

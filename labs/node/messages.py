@@ -131,7 +131,7 @@ class Codec(NamedTuple):
     name: str
     decode: Callable[[bytes | msgspec.Raw], Any]  # validates the fields
     encode: Callable[[Any], bytes]  # encodes the fields without the header
-    cls: type | None = None  # only for explaining why a message is malformed
+    cls: type  # only for explaining why a message is malformed
 
 
 @cached
@@ -216,10 +216,10 @@ def encode(src: str, dest: str, body: Message, **numbers: int) -> bytes:
     return encode_envelope(src, dest, _prepend_header(codec.name, numbers, fields))
 
 
-def explain_malformed(body: msgspec.Raw, cls: type | None, error: Exception) -> str:
+def explain_malformed(body: msgspec.Raw, cls: type, error: Exception) -> str:
     """Describe why a received body could not be decoded as a `cls`."""
     with _CODEC_LOCK:
-        return str(error) if cls is None else explain_json(body, cls, cls.__name__, error)
+        return explain_json(body, cls, cls.__name__, error)
 
 
 def encode_error(src: str, dest: str, code: int, text: str, in_reply_to: int) -> bytes:

@@ -198,7 +198,7 @@ def _expire(reply: asyncio.Future[Any], dest: str, body: Message, timeout: float
 
 
 def _decode_reply(
-    request: type[Request[Any]], header: Header, envelope: Envelope, host: Host | None = None
+    request: type[Request[Any]], header: Header, envelope: Envelope, host: Host
 ) -> Message:
     """Decode the reply to a request, or raise `RPCError` if it is an error or is malformed."""
     codecs = {} if header.type == "error" else messages.reply_codecs(request)
@@ -210,7 +210,7 @@ def _decode_reply(
             reply: Message = codecs[header.type].decode(envelope.body)
             return reply
     except messages.DECODE_ERRORS as problem:
-        if host is not None and header.type in codecs:
+        if header.type in codecs:
             _warn_of_malformed(host, envelope, codecs[header.type], problem)
         raise _malformed_error(envelope.src, header.type, problem) from None
     expected = " or ".join(f"'{name}'" for name in codecs)
@@ -249,12 +249,8 @@ def _warn_of_malformed(host: Host, envelope: Envelope, codec: Codec, error: Exce
     host.report(_malformed_error(envelope.src, codec.name, why))
 
 
-def no_handler_error(owners: list[str] | type, name: str) -> NotSupported:
-    """Build the error for a message without a handler.
-
-    `owners` is the node's class, or the names of the node and its parts.
-    """
-    owners = [owners.__name__] if isinstance(owners, type) else owners
+def no_handler_error(owners: list[str], name: str) -> NotSupported:
+    """Build the error for a message without a handler. `owners` names the node and its parts."""
     who = f"{owners[0]} has" if len(owners) == 1 else f"neither {' nor '.join(owners)} has"
     no = "no" if len(owners) == 1 else "a"
     return NotSupported(

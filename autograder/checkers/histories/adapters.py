@@ -77,14 +77,6 @@ def adapt(
     return operations, model
 
 
-def adapt_plain(operation: Operation, name: str) -> Operation:
-    """Translate one operation with plain Python values for a built-in model. Raises `BadHistory`."""
-    try:
-        return ADAPTERS[name](replace(operation, result=fixed(operation.result)))
-    except _Unsuitable as error:
-        raise BadHistory(str(error)) from None
-
-
 def exact_operation(record: Record, notation: Notation) -> Operation:
     """Return a record's operation with values that compare by the rules of JSON or EDN.
 

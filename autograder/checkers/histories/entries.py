@@ -12,7 +12,7 @@ from typing import IO, Any, NamedTuple
 
 from autograder.base.text_files import NotText, decode_text
 from autograder.checkers.histories import edn
-from autograder.checkers.histories.values import Notation, brief, name_of, pairs_of, plain
+from autograder.checkers.histories.values import Notation, brief, name_of, pairs_of
 
 MAX_HISTORY_BYTES = 1 << 30  # the maximum size of a history in bytes, after decompression
 COMPRESSED = {
@@ -60,30 +60,22 @@ class BadHistory(ValueError):
     """A file that cannot be checked. The message gives the location and the cause."""
 
 
-class Entry(NamedTuple):
-    """One object of a history file as plain Python values, with its location, such as `line 17`."""
-
-    where: str
-    said: dict[str, Any]
-
-
 class ParsedEntry(NamedTuple):
     """One object of a history file, with values that keep the distinctions of its notation.
 
-    `position` numbers the entries of a line that has several. `label` replaces the location in messages.
+    `position` numbers the entries of a line that has several.
     """
 
     fields: dict[str, Any]
     notation: Notation
     line: int
     position: int | None = None
-    label: str = ""
 
     @property
     def where(self) -> str:
         """The location for messages, such as `line 17`."""
         position = f", entry {self.position}" if self.position else ""
-        return self.label or f"line {self.line}{position}"
+        return f"line {self.line}{position}"
 
     def show(self, value: Any) -> str:
         """Render a value of this entry for a message."""
@@ -94,16 +86,8 @@ class ParsedEntry(NamedTuple):
         return BadHistory(f"{self.where}: {problem}")
 
 
-def read_entries(data: bytes) -> list[Entry]:
-    """Parse a history file into plain values, for use in other programs. Raises `BadHistory`."""
-    return [
-        Entry(entry.where, {name: plain(value) for name, value in entry.fields.items()})
-        for entry in parse_entries(data, every_field=True)
-    ]
-
-
-def parse_entries(data: bytes, every_field: bool = False) -> list[ParsedEntry]:
-    """Parse a history file, keeping only `FIELDS` unless `every_field` is set. Raises `BadHistory`."""
+def parse_entries(data: bytes) -> list[ParsedEntry]:
+    """Parse a history file, keeping only `FIELDS`. Raises `BadHistory`."""
     try:
         text = decode_text(_decompress(data)).lstrip("\ufeff")
     except NotText as error:
@@ -114,7 +98,7 @@ def parse_entries(data: bytes, every_field: bool = False) -> list[ParsedEntry]:
         notation, parse = (
             (Notation.EDN, _parse_edn) if _is_edn(text) else (Notation.JSON, _parse_json)
         )
-        entries = [_entry(value, notation, line, every_field) for value, line in parse(text)]
+        entries = [_entry(value, notation, line) for value, line in parse(text)]
     if not entries:
         raise BadHistory("the file contains no entries")
     return _number_shared_lines(entries)
@@ -255,7 +239,7 @@ def json_object(pairs: list[tuple[str, Any]]) -> dict[str, Any] | edn.Map:
     return value if len(value) == len(pairs) else edn.Map(list(pairs))
 
 
-def _entry(value: Any, notation: Notation, line: int, every_field: bool) -> ParsedEntry:
+def _entry(value: Any, notation: Notation, line: int) -> ParsedEntry:
     if not isinstance(value, dict | edn.Map):
         raise BadHistory(
             f"line {line}: found {brief(value, notation, 40)}, but expected an object such as "
@@ -268,6 +252,4 @@ def _entry(value: Any, notation: Notation, line: int, every_field: bool) -> Pars
             if name in entry.fields:
                 raise entry.error(f"the field {name!r} appears twice")
             entry.fields[name] = item
-        elif every_field:
-            entry.fields[str(name)] = item
     return entry

@@ -23,7 +23,6 @@ from autograder.checkers import (
 )
 from autograder.checkers.explanations import describe_outcome
 from autograder.checkers.histories import edn
-from autograder.checkers.histories.adapters import adapt_plain
 from autograder.checkers.histories.entries import BadHistory, json_object
 from autograder.checkers.histories.multi_register import MultiRegister
 from autograder.checkers.histories.values import Notation
@@ -96,29 +95,8 @@ TRANSACTIONS = {
 }
 
 
-def tidy(operation: Operation, name: str) -> Operation:
-    """Translate one operation from `read_operations` into the form that the model `name` expects."""
-    return adapt_plain(operation, name) if name in MODELS else operation
-
-
-def model_named(name: str, initial: Any = None) -> Model:
-    """Return a built-in model, or `MODEL` from `FILE.py:MODEL`. Raises `BadHistory`.
-
-    `initial` is a hashable Python value that replaces the model's initial state.
-    """
-    model = _find_model(name)
-    if initial is None:
-        return model
-    try:
-        hash(initial)
-        if model is MultiRegister:
-            initial = frozenset(dict(initial).items())
-        return dataclasses.replace(model, initial=frozenset(initial) if model is Set else initial)
-    except (TypeError, ValueError):
-        raise BadHistory(f"{initial!r} is not a state of the model {name}") from None
-
-
-def _find_model(name: str) -> Model:
+def model_named(name: str) -> Model:
+    """Return a built-in model, or `MODEL` from `FILE.py:MODEL`. Raises `BadHistory`."""
     if name in MODELS:
         return MODELS[name]
     if name in WEAKER:

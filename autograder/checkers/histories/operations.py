@@ -6,15 +6,15 @@ An entry is either a whole operation, with the fields of `Operation`, or one of 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple
+from typing import Any
 
 from msgspec.structs import replace
 
 from autograder.checkers import Operation
 from autograder.checkers.calls import is_definite
-from autograder.checkers.histories.entries import NEMESIS, BadHistory, Entry, ParsedEntry
+from autograder.checkers.histories.entries import NEMESIS, BadHistory, ParsedEntry
 from autograder.checkers.histories.entry_validation import (
     check_other_names,
     check_outcome,
@@ -23,10 +23,8 @@ from autograder.checkers.histories.entry_validation import (
 from autograder.checkers.histories.events import TYPES, Event, client_name, pair_events, read_events
 from autograder.checkers.histories.steps import TXN, completed_steps, parse_steps
 from autograder.checkers.histories.times import Clock, Timestamp, to_microseconds
-from autograder.checkers.histories.values import SEQUENCE, Notation, brief, fixed, name_of
+from autograder.checkers.histories.values import SEQUENCE, Notation, brief, name_of
 from autograder.checkers.model import ABORTED, VARIADIC
-
-__all__ = ["Record", "Recording", "Told", "fixed", "read_operations", "read_recording"]
 
 
 @dataclass(slots=True)
@@ -61,34 +59,6 @@ class Recording:
     notes: list[str] = field(default_factory=list)
     has_processes: bool = True
     has_invocations: bool = True
-
-
-class Told(NamedTuple):
-    """An operation from `read_operations`, and where it starts in the file, such as `line 17`.
-
-    Its arguments and result are plain Python values.
-    """
-
-    operation: Operation
-    where: str
-
-
-def read_operations(
-    entries: Iterable[Entry], arity: Mapping[str, int], keyed: bool, unit: str | None = None
-) -> list[Told]:
-    """Build operations from the result of `read_entries`, in the order of the entries.
-
-    Otherwise it behaves like `read_recording`.
-    """
-    parsed = [
-        ParsedEntry(said, Notation.JSON, number, label=where)
-        for number, (where, said) in enumerate(entries)
-    ]
-    records = read_recording(parsed, arity, keyed, unit).records
-    return [
-        Told(replace(record.operation, args=fixed(record.operation.args)), record.start.where)
-        for record in sorted(records, key=lambda record: record.start.line)
-    ]
 
 
 def read_recording(

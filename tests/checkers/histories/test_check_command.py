@@ -12,7 +12,7 @@ import pytest
 from syrupy.assertion import SnapshotAssertion
 
 from autograder.checkers import Operation
-from autograder.checkers.histories.entries import read_entries
+from autograder.checkers.histories.entries import parse_entries
 from autograder.cli.gossip_files import history_txt_lines
 from labs.node import KeyDoesNotExist, PreconditionFailed
 from tests.checkers import large
@@ -77,7 +77,7 @@ def test_edn_is_read_in_linear_time() -> None:
 
     def seconds(text: str) -> float:
         began = time.process_time()
-        assert len(read_entries(text.encode())) == 3_000
+        assert len(parse_entries(text.encode())) == 3_000
         return time.process_time() - began
 
     entries, comment = f"{ASKS}\n" * 3_000, f";{'x' * 3_000_000}\n"

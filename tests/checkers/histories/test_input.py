@@ -303,14 +303,14 @@ def test_unusable_input_is_rejected(tmp_path: Path, name: str) -> None:
 def test_the_size_limit_applies_after_decompression(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(entries, "MAX_HISTORY_BYTES", 1_000)
     with pytest.raises(BadHistory, match="larger than the limit"):
-        entries.read_entries(gzip.compress(b" " * 2_000))
+        entries.parse_entries(gzip.compress(b" " * 2_000))
 
 
 def test_a_long_edn_string_takes_little_memory() -> None:
     data = ('{:value "' + "x\\n" * 300_000 + '"}').encode()
     tracemalloc.start()
     try:
-        entries.read_entries(data)
+        entries.parse_entries(data)
         assert tracemalloc.get_traced_memory()[1] < 5 * len(data)
     finally:
         tracemalloc.stop()
@@ -371,5 +371,7 @@ def test_damaged_files_get_a_verdict_or_a_message(seed: int) -> None:
         with suppress(BadHistory):
             judged = judge("".join(tokens).encode(), model)
             assert json.dumps(check_output.as_json(judged))
-            verdicts += bool(list(check_output.lines_of(judged)))
+            verdicts += bool(
+                [check_output.verdict_line(judged), *check_output.detail_lines(judged)]
+            )
     assert verdicts > 100

@@ -23,7 +23,6 @@ from autograder.suites.support.clerks.handle import ClerkHandle
 from autograder.suites.support.clerks.livelock import LivelockMonitor
 from autograder.suites.support.explanations.causes import explain_failures
 from autograder.suites.support.operations.pending import operation_name
-from autograder.suites.support.operations.rates import longest_gap, send_times
 from autograder.suites.support.operations.symptoms import Symptom
 from autograder.suites.support.operations.wire import Wire
 from autograder.suites.support.stores.appends import check_appends, unique
@@ -215,10 +214,6 @@ class Store:
             f"{operation_name(reader.id, 'get', key)} still returned {short(actual)} after 10 s; "
             f"expected {short(value)}"
         )
-
-    def longest_pause(self, type: str) -> float:
-        """Return the longest interval between two requests of a type, in seconds."""
-        return longest_gap(send_times(self.cluster, type))
 
     # ---- invariants ------------------------------------------------------------------------------
 

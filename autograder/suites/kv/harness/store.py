@@ -27,7 +27,6 @@ from autograder.suites.support.clerks.versioned_clerk import (
 from autograder.suites.support.explanations.causes import explain_failures
 from autograder.suites.support.operations.rates import (
     first_gap,
-    longest_gap,
     peak_per_second,
     send_times,
 )
@@ -167,10 +166,6 @@ class Store:
     def _peak_rate(self, type: str, since: float) -> int:
         """Return the most requests of a type that were sent in any one second after the time `since`."""
         return peak_per_second([time for time in send_times(self.cluster, type) if time >= since])
-
-    def longest_pause(self, type: str) -> float:
-        """Return the longest interval between two requests of a type, in seconds."""
-        return longest_gap(send_times(self.cluster, type))
 
     def lost(self, *types: str) -> int:
         """Count the messages of these types that have been lost."""
