@@ -19,7 +19,7 @@ print(run_test(suite_of("exactly_once")["test_memory_of_many_operations"], "root
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(sys.platform != "linux", reason="only glibc returns its free heap on request")
+@pytest.mark.skipif(sys.platform != "linux", reason="the zygote fills its free heap only on Linux")
 def test_the_heap_that_compiling_has_freed_hides_no_leak(tmp_path: Path) -> None:
     for package in (REPOSITORY / "autograder", REPOSITORY / "labs", Path(msgspec.__file__).parent):
         shutil.copytree(package, tmp_path / package.name, ignore=shutil.ignore_patterns("*.pyc"))

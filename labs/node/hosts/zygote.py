@@ -41,6 +41,9 @@ class ZygoteConfig(msgspec.Struct):
 decode_config = msgspec.json.Decoder(ZygoteConfig).decode
 
 _CHILD_MAIN = "labs.node.hosts.child_main"  # imported by `preload_modules`
+_HEAP_BLOCK = 16 << 10  # bytes
+_USUAL_FREE_BLOCKS = 32  # about the free heap of a zygote with cached bytecode
+_MAX_BLOCKS = 1024
 PR_SET_PDEATHSIG = 1
 PR_SET_THP_DISABLE = 41
 
@@ -67,15 +70,22 @@ def disable_huge_pages() -> None:
         pass
 
 
-def release_free_heap() -> None:
-    """Return the heap's free pages to the system, so that a node's growth into them is measured.
+def fill_free_heap() -> None:
+    """Occupy the heap's free space beyond the usual amount, because a leak could grow there unmeasured.
 
-    Without cached bytecode, compiling the preloaded modules leaves enough of them to hide a leak.
+    Without cached bytecode, compiling the preloaded modules leaves 1.6 MB free. Returning those pages
+    to the system would be wrong too: a node's temporary objects would touch them, and count as growth.
     """
-    try:
-        libc().malloc_trim(0)
-    except (OSError, AttributeError):  # only glibc has this function
-        pass
+    if sys.platform != "linux":
+        return
+    malloc, sbrk, free = libc().malloc, libc().sbrk, libc().free
+    malloc.restype = sbrk.restype = ctypes.c_size_t
+    end = sbrk(ctypes.c_ssize_t(0))
+    blocks = [malloc(_HEAP_BLOCK)]
+    while blocks[-1] < end and len(blocks) < _MAX_BLOCKS:
+        blocks.append(malloc(_HEAP_BLOCK))
+    for block in blocks[-_USUAL_FREE_BLOCKS:]:
+        free(ctypes.c_void_p(block))
 
 
 def raise_oom_score() -> None:
@@ -236,7 +246,7 @@ def main() -> None:
         if chosen >= 0:
             prepare(confinements[chosen])
         sys.modules[_CHILD_MAIN].prepare_zygote()
-        release_free_heap()
+        fill_free_heap()
         link.send(ANSWER.pack(chosen))
     except (BrokenPipeError, ChannelClosed):  # the cluster has exited
         link.close()
