@@ -16,6 +16,9 @@ package in a large one, and a suite omits those that it does not need.
 | `explanations` | find the cause of a run that has failed, the program to blame and the evidence |
 | `pictures` | the lab's detail in diagrams (`diagram`), its game (`play`) and the game's `recordings` |
 
+No wording affects a grade. An explanation may also cite another requirement than the check did, and that
+choice can: the requirement's kind decides the safety cap, and its rule whether an audit is excused.
+
 `requirements.py` has the handout's rules and the sentences that failures cite, `public.py` the names in
 `autograder.testing`, `checkoff.toml` the oral questions, and `apps/` the programs that run inside nodes.
 Code that several suites share is in `support`.
