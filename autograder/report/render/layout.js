@@ -8,21 +8,18 @@ const clamp = (least, value, most) => Math.min(Math.max(value, least), most);
 // Return the board lines that are visible at a row.
 const linesAt = (board, row) => board.views[lastAtOrBefore(board.views, 0, row)]?.[1] ?? [];
 
+// Break lines as Python's textwrap does.
 function wrap(words, characters) {
-  let lines = [[]];
-  const last = () => lines[lines.length - 1];
-  for (const word of words.split(" ")) {
-    let rest = [...word];
-    if (last().length && last().length + 1 + rest.length > characters) lines.push([]);
-    else if (last().length) rest.unshift(" ");
-    while (last().length + rest.length > characters) {
-      last().push(...rest.splice(0, characters - last().length));
-      lines.push([]);
-    }
-    last().push(...rest);
+  const chunks = (words.match(/ +|[^ ]+/g) ?? []).map((chunk) => [...chunk]), lines = [];
+  while (chunks.length) {
+    if (lines.length && chunks[0][0] === " ") chunks.shift();
+    const line = [];
+    while (chunks.length && line.length + chunks[0].length <= characters) line.push(...chunks.shift());
+    if (chunks[0]?.length > characters) line.push(...chunks[0].splice(0, characters - line.length));
+    if (line.some((each) => each !== " ")) lines.push(line.join("").trimEnd());
   }
-  if (lines.length > MAX_LINES) lines = [...lines.slice(0, MAX_LINES - 1), [...lines[MAX_LINES - 1].slice(0, characters - 1), "…"]];
-  return lines.map((line) => line.join(""));
+  if (lines.length > MAX_LINES) lines.splice(MAX_LINES - 1, Infinity, `${[...lines[MAX_LINES - 1]].slice(0, characters - 1).join("")}…`);
+  return lines.length ? lines : [""];
 }
 
 function makeLabel(words, room, y) {

@@ -7,6 +7,7 @@ only on its labels, not on the time that passes.
 
 from __future__ import annotations
 
+import textwrap
 from bisect import bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -200,19 +201,8 @@ def _visible_items(drawing: Drawing) -> list[tuple[int, bool, str]]:
 
 def _wrap(label: str, width: int) -> list[str]:
     """Wrap a label, ending it with an ellipsis if it needs too many lines."""
-    lines = [""]
-    for word in label.split(" "):
-        rest = word
-        if lines[-1] and len(lines[-1]) + 1 + len(rest) > width:
-            lines.append("")
-        elif lines[-1]:
-            rest = f" {rest}"
-        while len(lines[-1]) + len(rest) > width:
-            room = width - len(lines[-1])
-            lines[-1] += rest[:room]
-            rest = rest[room:]
-            lines.append("")
-        lines[-1] += rest
+    wrapped = textwrap.wrap(label, width, break_on_hyphens=False)
+    lines = [line.rstrip() for line in wrapped if line.strip()] or [""]
     if len(lines) > _MAX_LINES:
         lines = [*lines[: _MAX_LINES - 1], f"{lines[_MAX_LINES - 1][: width - 1]}…"]
     return lines
