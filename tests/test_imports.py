@@ -22,7 +22,7 @@ from tests.helpers import write_root
 
 LAB_ORDER = tuple(LABS)
 JUPYTER = {"IPython", "anywidget", "ipywidgets", "jupytext", "nbclient", "nbformat", "nbgrader"}
-HEAVY = {"grpc", "google", "lmdb", "multiprocess", "playwright", *JUPYTER}
+HEAVY = {"dateparser", "grpc", "google", "lmdb", "multiprocess", "openpyxl", "playwright", *JUPYTER}
 PRINT_MODULES = "lambda: print('\\n', *(name for name in sys.modules if '.' not in name))"
 
 
@@ -143,6 +143,7 @@ def test_allowed_import_is_accepted(file: str, line: str, tmp_path: Path) -> Non
     "start",
     [
         "import autograder.plugin",
+        "import autograder.cli.import_, autograder.cli.marks",
         "from autograder.__main__ import autograder as run; run(['--help'], standalone_mode=False)",
         "from autograder.__main__ import autograder as run; run(['labs'], standalone_mode=False)",
         "from autograder.__main__ import autograder as run; run(['grade', '--help'], 'autograder')",

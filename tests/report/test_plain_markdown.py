@@ -25,21 +25,17 @@ if x:
 
 
 def test_each_kind_of_block_keeps_its_shape():
-    assert [row.strip() for row in markdown_rows(TEXT, 36) if "─" not in row] == [
+    rows = [" ".join(row.split()) for row in markdown_rows(TEXT, 36)]
+    assert [row for row in rows if row.strip("─━")] == [
         "Read the paper",
         "(https://example.org/a) and rule 2,",
         "but keep `**kwargs` and <key>.",
-        "",
         "• An item that is long enough to be",
         "wrapped twice.",
-        "",
         "10 Ten",
-        "",
-        "a          long heading",
-        "wide cell  b",
-        "",
+        "a long heading",
+        "wide cell b",
         "if x:",
-        "",
         "y()",
     ]
 

@@ -151,7 +151,7 @@ def test_task_has_only_the_steps_clauses_and_names_the_others() -> None:
     assert labels > {*step.rules}  # the page also shows a permission, which no test cites
     assert all(label in task for label in labels)
     titles = [title for rule in rules if rule.label in labels for title in rule.clauses]
-    assert [title for title in titles if f"- {title}." in task] == [*step.clauses]
+    assert [title for title in titles if f"• {title}." in task] == [*step.clauses]
     others = "; ".join(re.findall(r"Other special cases, in \S+README.md: (.*?)\.", task)).split(
         "; "
     )
