@@ -10,7 +10,7 @@ import re
 import unicodedata
 from contextlib import suppress
 from datetime import datetime
-from typing import Any
+from typing import Any, cast
 
 # Brightspace writes times in the instructor's locale, and usually omits the colon. Programs that
 # unpack a download may replace a colon with another character.
@@ -23,13 +23,15 @@ BRIGHTSPACE_TIME = (
 # only a text with a clock time, whose month is either named or follows the year.
 _COMPLETE_TIME = re.compile(
     r"\D*(?:\d{4}[-/年년] ?\d\d?[-/月월] ?(?P<last>\d\d?)|(?P<first>\d\d?)(?: \d\d?[月월])?\D+\d{4})"
-    r"\D+(?P<hour>\d\d?)[:.h](?P<minute>\d\d)(?::\d\d)?"
-    r" ?(?:[ap]m\.?|uhr|uur|h\w*|[上下]午|午[前後]|오[전후])?",
+    r"\D+(?P<hour>\d\d?)[:.h](?P<minute>[0-5]\d)(?::(?P<second>[0-5]\d))?"
+    r"(?P<suffix> ?(?:[ap]m\.?|uhr|uur|h\w*|[上下]午|午[前後]|오[전후])?)",
     re.IGNORECASE,
 )
 _UNKNOWN_TO_DATEPARSER = re.compile(
     r"\A\D+(?=\d{4}|\d\d?\.? (?:de )?[^\W\d]{3})"  # words before the date, as in `Prazo até 9 nov.`
-    r"| d[eo]\b|(?<=[apAP])\. ?(?=[mM]\b)|(?<=juil)l\b"  # Galician `do`, Spanish `p. m.`, Canadian `juill.`
+    r"| d[eo]\b"  # Galician
+    r"|(?<=[apAP])\. ?(?=[mM]\b)"  # Spanish `p. m.`
+    r"|(?<=juil)l\b"  # Canadian French
 )
 # Languages that agree on every month's name. `listopada` is November in Polish, but October in Croatian.
 _LANGUAGES = (
@@ -58,18 +60,23 @@ def moodle_date(text: str) -> str:
     return _to_iso(text) or text
 
 
-@functools.cache
 def _to_iso(text: str) -> str | None:
     text = _UNKNOWN_TO_DATEPARSER.sub("", unicodedata.normalize("NFKC", text))
     if not (found := _COMPLETE_TIME.fullmatch(text)):
         return None
     with suppress(ValueError):
         return str(datetime.fromisoformat(text))
-    moment = _parser("DMY" if found["first"] else "YMD").get_date_data(text).date_obj
-    if moment is None or moment.tzinfo:  # an abbreviation such as CST names several zones
+    hour = f"{text[: found.end('hour')]}:00{found['suffix']}"
+    moment = _parse_hour(hour, "DMY" if found["first"] else "YMD")
+    written = int(found["first"] or found["last"]), int(found["hour"]) % 12
+    if moment is None or moment.tzinfo or (moment.day, moment.hour % 12) != written:
         return None
-    written = int(found["first"] or found["last"]), int(found["hour"]) % 12, int(found["minute"])
-    return str(moment) if (moment.day, moment.hour % 12, moment.minute) == written else None
+    return str(moment.replace(minute=int(found["minute"]), second=int(found["second"] or 0)))
+
+
+@functools.cache  # a call takes milliseconds, and a class's submissions share few hours
+def _parse_hour(text: str, order: str) -> datetime | None:
+    return cast("datetime | None", _parser(order).get_date_data(text).date_obj)
 
 
 @functools.cache
