@@ -80,7 +80,7 @@ def test_pages_and_displayed_programs_import_only_public_names() -> None:
             ["autograder.testing.Runner"],
         ),
         ("    import labs.node.hosts.load", ["labs.node.hosts.load"]),
-        ("from autograder import catalog, testing", ["autograder.base.catalog"]),
+        ("from autograder import cluster, testing", ["autograder.cluster"]),
         ("from labs.node import Node  # the base class", []),
     ],
 )

@@ -24,7 +24,7 @@ main = runpy.run_path(str(REPOSITORY / ".ci" / "release.py"))["main"]
 def _project(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name in COPIED:
-        Path(name).parent.mkdir(exist_ok=True)
+        Path(name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(REPOSITORY / name, name)
     Path("CHANGELOG.md").write_text("## Unreleased (1.0.0)\n")
     edit("autograder/base/version.py", r'SERIES = ".*"', 'SERIES = "0.3"')
