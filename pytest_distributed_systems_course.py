@@ -71,7 +71,7 @@ def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectRep
     if type(collector) is pytest.Module and collector.config.pluginmanager.has_plugin(_PLUGIN):
         for lab in _own_labs(collector.path):
             # Not imported sooner, because the plugin may be that of an early handout, which lacks it.
-            from autograder.base.catalog import LABS
+            from autograder.testing import LABS
 
             if lab.name not in LABS:
                 advice = f"To test this lab, run: pytest {shlex.quote(os.path.relpath(lab))}"

@@ -1,4 +1,4 @@
-"""The list of labs, with the files that students submit and the location of each suite.
+"""The list of labs, with the files that students submit, each suite's location and the default safety cap.
 
 `LABS` starts as the built-in labs, and `own_labs.py` adds an instructor's own.
 """

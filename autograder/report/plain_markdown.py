@@ -10,9 +10,8 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.markdown import Markdown, TableElement
 
 _GLUE = "\ue000"  # replaces the spaces in a code span, at which a line must not break
-_RELATIVE_LINK = re.compile(
-    r"(`[^`]+`)|\[([^\[\]]+)\]\((?!https?:)[^)]*\)"
-)  # useless in a terminal
+# A relative link is useless in a terminal. The first group skips code spans.
+_RELATIVE_LINK = re.compile(r"(`[^`]+`)|\[([^\[\]]+)\]\((?!https?:)[^)]*\)")
 
 
 class _UncutTable(TableElement):

@@ -28,8 +28,8 @@ from autograder.suites.raft.scenarios import (
     term_rules,
     vote_rules,
 )
+from autograder.suites.raft.scenarios.registry import CHECKS
 from autograder.suites.raft.scenarios.starting_states import RESTARTED, Scenario, State, scenarios
-from autograder.suites.raft.scenarios.table import CHECKS
 from autograder.suites.raft.scenarios.vote_rules import must_refuse
 from autograder.testkit import Cluster, Member, cases, enforces, points, variants
 

@@ -30,9 +30,9 @@ from autograder.suites.raft.scenarios import (
     term_rules,
     time_limits,
 )
+from autograder.suites.raft.scenarios.registry import CHECKS
 from autograder.suites.raft.scenarios.stale_replies import stale_replies
 from autograder.suites.raft.scenarios.starting_states import COMPACTED, Check, Scenario
-from autograder.suites.raft.scenarios.table import CHECKS
 from autograder.suites.raft.scenarios.term_rules import SNAPSHOT_REQUESTS
 from autograder.suites.raft.scenarios.vote_rules import must_grant
 from autograder.testkit import Cluster, cases, enforces, points, variants

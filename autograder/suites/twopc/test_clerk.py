@@ -13,8 +13,8 @@ from autograder.report.diagram_input import decode_body
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.operations.endpoints import error_body, send_reply
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks.coordinator_monitor import SLACK, Monitor
 from autograder.suites.twopc.checks.ledger import COORDINATOR, GROUPS, group_of_key, group_of_server
-from autograder.suites.twopc.checks.monitor import SLACK, Monitor
 from autograder.suites.twopc.explanations.exchanges import at_clerk
 from autograder.suites.twopc.harness import nodes
 from autograder.suites.twopc.harness.nodes import lose, start_clerks

@@ -10,9 +10,9 @@ from functools import partial
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.operations.requests import DEPOSED
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks.coordinator_monitor import RELEASE_LIMIT, SLACK
 from autograder.suites.twopc.checks.deviations import Stage
 from autograder.suites.twopc.checks.ledger import DECISIONS, Transaction, focus
-from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT, SLACK
 from autograder.suites.twopc.harness.nodes import in_time, keeps_sending, lose, wait_an_hour
 from autograder.suites.twopc.harness.scripted_peers import (
     OUTCOMES,

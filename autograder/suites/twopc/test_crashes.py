@@ -7,9 +7,9 @@ from functools import partial
 
 from autograder.suites.support.own_layers.repeats import on_own_layers
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks.coordinator_monitor import RELEASE_LIMIT
 from autograder.suites.twopc.checks.deviations import Stage
 from autograder.suites.twopc.checks.ledger import DECISIONS, Transaction
-from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT
 from autograder.suites.twopc.harness import scripted_coordinator, scripted_peers
 from autograder.suites.twopc.harness.deployment import deploy
 from autograder.suites.twopc.harness.group import SteeredGroup

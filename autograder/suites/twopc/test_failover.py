@@ -8,7 +8,7 @@ from functools import partial
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.own_layers.repeats import on_own_layers
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT
+from autograder.suites.twopc.checks.coordinator_monitor import RELEASE_LIMIT
 from autograder.suites.twopc.harness import scripted_peers
 from autograder.suites.twopc.harness.deployment import Deployment, deploy, read
 from autograder.suites.twopc.harness.nodes import INVARIANTS

@@ -11,8 +11,8 @@ import pytest
 
 from autograder.base.catalog import GIVEN
 from autograder.suites.twopc import test_transactions
+from autograder.suites.twopc.checks.coordinator_monitor import Monitor
 from autograder.suites.twopc.checks.ledger import GROUPS, group_of_key
-from autograder.suites.twopc.checks.monitor import Monitor
 from autograder.testing import Verdict, run_test, suite_of
 from labs.twopc.config import Config
 from tests.mutants import mutants

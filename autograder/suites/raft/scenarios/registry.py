@@ -1,4 +1,4 @@
-"""The table of election and log replication scenarios (steps 1 and 2 of the lab).
+"""The registry of election and log replication scenarios (steps 1 and 2 of the lab).
 
 The tests of steps 3 and 4 run them again on a server that has restarted or has a snapshot.
 """

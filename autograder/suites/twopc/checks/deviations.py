@@ -20,8 +20,8 @@ from autograder.cluster.runner.audits import audit
 from autograder.cluster.runner.final_checks import heal
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.support.operations.endpoints import attach_client
+from autograder.suites.twopc.checks.coordinator_monitor import RELEASE_LIMIT, Monitor
 from autograder.suites.twopc.checks.ledger import DECISIONS, Transaction, TransactionBody
-from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT, Monitor
 from autograder.suites.twopc.harness.group import SteeredGroup
 from autograder.suites.twopc.harness.nodes import lose
 from autograder.suites.twopc.harness.scripted_coordinator import request

@@ -1,4 +1,4 @@
-"""The requirement, the program and the moment that a failure of `checks/monitor.py` names."""
+"""The requirement, the program and the moment that a failure of the coordinator's monitor names."""
 
 from __future__ import annotations
 

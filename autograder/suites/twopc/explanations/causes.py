@@ -8,8 +8,8 @@ from autograder.base.error_codes import error_name
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of, timed_out
 from autograder.report.diagram_input import decode_body
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks.coordinator_monitor import Monitor
 from autograder.suites.twopc.checks.ledger import COORDINATOR, Ledger, Transaction, focus
-from autograder.suites.twopc.checks.monitor import Monitor
 from autograder.suites.twopc.explanations.blame import suspect
 from autograder.suites.twopc.harness.nodes import NOT_LEADER
 from autograder.testkit import Cluster, Event, Kind, Message, Requirement, Violation

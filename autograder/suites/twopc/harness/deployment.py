@@ -14,9 +14,9 @@ from autograder.suites.support.groups.group import Group
 from autograder.suites.support.own_layers.own_group import OwnGroup
 from autograder.suites.support.own_layers.repeats import uses_own_layers
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks.coordinator_monitor import Monitor
 from autograder.suites.twopc.checks.deviations import Deviations
 from autograder.suites.twopc.checks.ledger import COORDINATOR, GROUPS, list_keys
-from autograder.suites.twopc.checks.monitor import Monitor
 from autograder.suites.twopc.checks.participant_monitor import ParticipantMonitor
 from autograder.suites.twopc.explanations.causes import find_cause, find_exit
 from autograder.suites.twopc.harness import nodes

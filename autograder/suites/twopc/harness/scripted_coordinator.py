@@ -12,13 +12,13 @@ from autograder.base.error_codes import error_name
 from autograder.checkers.history import short
 from autograder.suites.support.operations.endpoints import attach_client
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks.coordinator_monitor import SLACK
 from autograder.suites.twopc.checks.ledger import (
     Ledger,
     Transaction,
     TransactionBody,
     list_accesses,
 )
-from autograder.suites.twopc.checks.monitor import SLACK
 from autograder.suites.twopc.checks.participant_monitor import ParticipantMonitor
 from autograder.suites.twopc.harness import nodes
 from autograder.suites.twopc.harness.group import SteeredGroup

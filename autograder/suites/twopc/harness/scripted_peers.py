@@ -13,6 +13,7 @@ from autograder.base.error_codes import error_name
 from autograder.checkers.history import short
 from autograder.suites.support.operations.endpoints import attach_client, error_body, send_reply
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks.coordinator_monitor import SLACK, Monitor
 from autograder.suites.twopc.checks.deviations import Deviations
 from autograder.suites.twopc.checks.ledger import (
     DECISIONS,
@@ -21,7 +22,6 @@ from autograder.suites.twopc.checks.ledger import (
     TransactionBody,
     focus,
 )
-from autograder.suites.twopc.checks.monitor import SLACK, Monitor
 from autograder.suites.twopc.explanations.blame import requirement_for_stall
 from autograder.suites.twopc.explanations.causes import find_exit
 from autograder.suites.twopc.harness import nodes

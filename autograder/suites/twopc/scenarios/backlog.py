@@ -7,8 +7,8 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, ExitStack, asynccontextmanager
 from enum import Enum
 
+from autograder.suites.twopc.checks.coordinator_monitor import RELEASE_LIMIT
 from autograder.suites.twopc.checks.ledger import DECISIONS, GROUPS, Transaction
-from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT
 from autograder.suites.twopc.harness.group import CATCH_UP
 from autograder.suites.twopc.harness.nodes import HOUR, lose
 from autograder.suites.twopc.harness.scripted_peers import (

@@ -10,8 +10,8 @@ from typing import NamedTuple
 from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.suites.support.groups.fake_raft import Server
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks.coordinator_monitor import RELEASE_LIMIT
 from autograder.suites.twopc.checks.ledger import DECISIONS, Transaction
-from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT
 from autograder.suites.twopc.harness.nodes import lose
 from autograder.suites.twopc.harness.scripted_peers import (
     OUTCOMES,

@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.support.groups.fake_raft import Server
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.checks.monitor import RELEASE_LIMIT
+from autograder.suites.twopc.checks.coordinator_monitor import RELEASE_LIMIT
 from autograder.suites.twopc.harness.deployment import Deployment, read
 from autograder.suites.twopc.harness.group import SteeredGroup
 from autograder.testkit import Event
