@@ -89,12 +89,13 @@ def test_internal_import_is_detected(line: str, internal: list[str]) -> None:
 
 
 @pytest.mark.slow
-def test_suites_import_the_testing_api_from_its_public_module() -> None:
+def test_suites_import_the_building_blocks_from_the_testkit() -> None:
     bypassed = [
         f"{path.relative_to(REPOSITORY)}: {statement.module}.{alias.name}"
         for path in REPOSITORY.glob("autograder/suites/**/*.py")
         for statement in ast.parse(path.read_bytes()).body
-        if isinstance(statement, ast.ImportFrom) and statement.module not in PUBLIC_MODULES
+        if isinstance(statement, ast.ImportFrom)
+        if statement.module not in {*PUBLIC_MODULES, "autograder.testkit"}
         for alias in statement.names
         if alias.name in testing.__all__
         and getattr(sys.modules.get(statement.module), alias.name, None)
