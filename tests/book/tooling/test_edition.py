@@ -89,7 +89,6 @@ def test_edition_has_its_title_and_only_its_labs(tmp_path: Path) -> None:
     title = "CS 451: *Verteilte* Systeme für alle"
     settings = {
         "book_labs: []": "book_labs: [kv]",
-        "book.tooling.": "book.",  # the extensions' names in a released `_config.yml`
         "title: Distributed systems, in Python": f'title: "{title}"',
     }
     built = build_small_book(tmp_path, FRONT_PAGE, FILES, **settings)
