@@ -12,7 +12,7 @@ from autograder.course.submission_files import Submission
 from tests.helpers import write_root
 
 GIVEN: dict[str, Any] = {
-    "hand_in": Submission({"lock/lock.py": b"1"}, []),
+    "submission": Submission({"lock/lock.py": b"1"}, []),
     "answers": {"lock.ipynb": {"why": "So."}},
     "entry": (None, "5" * 128),
     "key": "key",
@@ -23,7 +23,7 @@ GIVEN: dict[str, Any] = {
 @pytest.mark.parametrize(
     ("changed", "student"),
     [
-        ({"hand_in": Submission({"lock/lock.py": b"2"}, [])}, True),
+        ({"submission": Submission({"lock/lock.py": b"2"}, [])}, True),
         ({"answers": {"lock.ipynb": {"why": "Because."}}}, True),
         ({"entry": (None, "6" * 128)}, False),
         ({"key": "another suite"}, False),
