@@ -61,6 +61,8 @@ def is_alive(process: psutil.Process) -> bool:
 
 @pytest.mark.parametrize("number", SIGNALS, ids=lambda number: number.name)
 def test_run_is_repeated_after_a_signal_from_outside(sandboxed: Runner, number: int) -> None:
+    if number == signal.SIGHUP and signal.getsignal(number) is signal.SIG_IGN:
+        pytest.skip("under nohup, nodes ignore SIGHUP too")
     test = Scenario(send(number))
     outcome = sandboxed.run_once(test, 1)
     assert (outcome.verdict, test.attempts) == (Verdict.PASS, 2), outcome.seen
