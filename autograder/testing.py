@@ -22,18 +22,19 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from autograder import testkit
-from autograder.base.catalog import LABS, REPOSITORY, SUITES, MissingSuite
+from autograder.base import catalog
 from autograder.testkit import *  # noqa: F403
 
 
 def _load_harness(name: str) -> ModuleType:
     """Import a lab's harness. It is a file of the lab's suite, so it is handed out only with it."""
-    if name in LABS and (SUITES / name / "public.py").exists():
+    lab = catalog.LABS.get(name)
+    if lab and (catalog.SUITES / name / "public.py").exists():
         return importlib.import_module(f"autograder.suites.{name}.public")
-    if name in LABS and not LABS[name].has_suite:
-        raise MissingSuite(
+    if lab and not lab.has_suite:
+        raise catalog.MissingSuite(
             f"{__name__}.{name} is not available, because the tests of lab {name} "
-            f"were not handed out in {REPOSITORY}."
+            f"were not handed out in {catalog.REPOSITORY}."
         )
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}", name=name)
 
