@@ -32,6 +32,11 @@ def format_time(micros: float) -> str:
     return f"{whole}.{digits[:3]}{digits[3:].rstrip('0')} s"
 
 
+def at(microseconds: int | None) -> str:
+    """Format a point in time, such as "at 1.250 s"."""
+    return f"at {(microseconds or 0) / 1e6:.3f} s"
+
+
 def format_duration(micros: float) -> str:
     """Format microseconds in a suitable unit: `275 µs`, `26.5 ms`, `2.1 s`."""
     for unit, size in (("s", 1e6), ("ms", 1e3)):
@@ -49,6 +54,25 @@ def format_value(thing: Any) -> str:
     if isinstance(thing, str) and len(thing) > MAX_VALUE:
         return f"{line(safe_repr(thing[: MAX_VALUE - 3], _short_repr)[:-1], MAX_VALUE - 2)}…'"
     return line(safe_repr(thing, _short_repr), _MAX_LIST if isinstance(thing, list) else MAX_VALUE)
+
+
+def format_call(name: str, *args: Any) -> str:
+    """Format an operation as a Python call, with abbreviated arguments."""
+    return f"{name}({', '.join(map(short, args))})"
+
+
+def short(value: Any) -> str:
+    """Return `repr(value)`, abbreviated to at most 40 characters."""
+    if isinstance(value, str) and len(value) > 1_000:  # padded values often have the same ends
+        text = repr(value[:10] + value[-10:])
+        return f"{text[:10]}...{text[-6:]} (length {len(value):,})"
+    text = repr(value)
+    return text if len(text) <= 40 else f"{text[:24]}...{text[-8:]}"
+
+
+def quote_key(key: Any) -> str:
+    """Return `repr(key)`. Readers search for keys, so only a huge one is abbreviated."""
+    return short(key) if len(repr(key)) > 1_000 else repr(key)
 
 
 def safe_repr(value: Any, formatter: reprlib.Repr) -> str:

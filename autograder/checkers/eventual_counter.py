@@ -11,10 +11,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from autograder.base.verdict import Verdict
-from autograder.base.wording import counted
+from autograder.base.wording import at, counted
 from autograder.checkers.calls import is_open, succeeded
 from autograder.checkers.eventual_set import failed_final_read
-from autograder.checkers.explanations import at
 from autograder.checkers.finding import Finding, Judgement, fail
 from autograder.checkers.history import History, Operation
 

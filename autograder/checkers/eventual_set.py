@@ -17,10 +17,10 @@ import msgspec
 
 from autograder.base.error_codes import error_name
 from autograder.base.verdict import Verdict
+from autograder.base.wording import at, short
 from autograder.checkers.calls import is_definite, succeeded
-from autograder.checkers.explanations import at
 from autograder.checkers.finding import Finding, Judgement, fail
-from autograder.checkers.history import History, Operation, no_answer, short
+from autograder.checkers.history import History, Operation, no_answer
 
 QUANTILES = (0.0, 0.5, 0.95, 0.99, 1.0)
 

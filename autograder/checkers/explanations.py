@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from typing import NamedTuple, Protocol
 
 from autograder.base.error_codes import error_name
-from autograder.checkers.history import Operation, short
+from autograder.base.wording import short
+from autograder.checkers.history import Operation
 from autograder.checkers.model import Model
 
 _MAX_LISTED = 6  # the maximum number of operations that a message lists
@@ -91,11 +92,6 @@ def duration(microseconds: int) -> str:
     if microseconds < 10_000_000:
         return f"{microseconds / 1_000:.0f} ms"
     return f"{microseconds / 1e6:.1f} s"
-
-
-def at(microseconds: int | None) -> str:
-    """Format a point in time, such as "at 1.250 s"."""
-    return f"at {(microseconds or 0) / 1e6:.3f} s"
 
 
 def describe_outcome(operation: Operation, done: str = "") -> str:

@@ -8,6 +8,7 @@ from typing import Any
 import msgspec
 
 from autograder.base.error_codes import error_name
+from autograder.base.wording import format_call
 from labs.node.errors import CallTimeout
 
 
@@ -37,25 +38,6 @@ class Operation(msgspec.Struct, frozen=True, gc=False):
 
     def __str__(self) -> str:
         return format_call(self.name, *self.args)
-
-
-def format_call(name: str, *args: Any) -> str:
-    """Format an operation as a Python call, with abbreviated arguments."""
-    return f"{name}({', '.join(map(short, args))})"
-
-
-def short(value: Any) -> str:
-    """Return `repr(value)`, abbreviated to at most 40 characters."""
-    if isinstance(value, str) and len(value) > 1_000:  # padded values often have the same ends
-        text = repr(value[:10] + value[-10:])
-        return f"{text[:10]}...{text[-6:]} (length {len(value):,})"
-    text = repr(value)
-    return text if len(text) <= 40 else f"{text[:24]}...{text[-8:]}"
-
-
-def quote_key(key: Any) -> str:
-    """Return `repr(key)`. Readers search for keys, so only a huge one is abbreviated."""
-    return short(key) if len(repr(key)) > 1_000 else repr(key)
 
 
 def no_answer(operation: Operation, what: str) -> str:

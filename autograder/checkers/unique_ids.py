@@ -6,10 +6,10 @@ from collections.abc import Hashable, Iterable
 from typing import Any
 
 from autograder.base.verdict import Verdict
+from autograder.base.wording import at, short
 from autograder.checkers.calls import succeeded
-from autograder.checkers.explanations import at
 from autograder.checkers.finding import Finding, Judgement, fail
-from autograder.checkers.history import History, Operation, short
+from autograder.checkers.history import History, Operation
 
 _MAX_LISTED = 10  # the maximum number of duplicate IDs listed in the statistics
 

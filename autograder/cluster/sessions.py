@@ -9,7 +9,8 @@ from typing import Any, NamedTuple, Protocol, TypeVar
 import msgspec
 
 from autograder.base.sanitize import line
-from autograder.checkers.history import Operation, short
+from autograder.base.wording import short
+from autograder.checkers.history import Operation
 from autograder.cluster.context import Context
 from autograder.cluster.errors import NodeFault, SessionLost
 from autograder.cluster.member import Member

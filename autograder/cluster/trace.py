@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.base.error_codes import ErrorTable
-from autograder.checkers.history import format_call
+from autograder.base.wording import format_call
 from autograder.cluster.crash_points import FileAccess
 
 _decode_list = msgspec.json.Decoder(list[Any]).decode

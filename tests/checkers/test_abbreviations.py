@@ -2,8 +2,8 @@
 
 import pytest
 
+from autograder.base.wording import short
 from autograder.checkers import KeyValue, VersionedStore
-from autograder.checkers.history import short
 from tests.checkers.operations import op
 
 

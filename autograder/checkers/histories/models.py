@@ -8,6 +8,7 @@ import runpy
 from pathlib import Path
 from typing import Any
 
+from autograder.base.wording import quote_key, short
 from autograder.checkers import (
     CasRegister,
     CasStore,
@@ -26,7 +27,6 @@ from autograder.checkers.histories import edn
 from autograder.checkers.histories.entries import BadHistory, json_object
 from autograder.checkers.histories.multi_register import MultiRegister
 from autograder.checkers.histories.values import Notation
-from autograder.checkers.history import quote_key, short
 from autograder.checkers.model import ANY, Outcome
 from autograder.checkers.transactions import LEVELS, SYNONYMS, WEAKER
 

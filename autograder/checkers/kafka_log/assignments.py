@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from autograder.base.error_codes import error_name
-from autograder.checkers.explanations import at
+from autograder.base.wording import at
 from autograder.checkers.finding import Finding, fail
 from autograder.checkers.history import Operation
 from autograder.checkers.kafka_log.records import Records, describe_witness, requested_offsets

@@ -7,8 +7,8 @@ a listing must return the last commit, and 0 or -1 may mean that there is none.
 
 from __future__ import annotations
 
+from autograder.base.wording import at
 from autograder.checkers.calls import is_open, succeeded
-from autograder.checkers.explanations import at
 from autograder.checkers.finding import Finding, fail
 from autograder.checkers.history import Operation
 from autograder.checkers.kafka_log.records import Records

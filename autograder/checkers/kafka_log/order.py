@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from itertools import pairwise
 
+from autograder.base.wording import at
 from autograder.checkers.calls import succeeded
-from autograder.checkers.explanations import at
 from autograder.checkers.finding import Finding, fail
 from autograder.checkers.history import Operation
 from autograder.checkers.kafka_log.assignments import Assignment, Assignments

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
+from autograder.base.wording import at
 from autograder.checkers.calls import succeeded
-from autograder.checkers.explanations import at
 from autograder.checkers.finding import Finding, fail
 from autograder.checkers.history import Operation, no_answer
 

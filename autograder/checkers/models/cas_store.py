@@ -7,9 +7,10 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from autograder.base.wording import quote_key
 from autograder.checkers.fast_paths import chains
 from autograder.checkers.fast_paths.chains import Effect
-from autograder.checkers.history import Operation, quote_key
+from autograder.checkers.history import Operation
 from autograder.checkers.model import MISMATCH, MISSING, Model, Outcome, State
 from autograder.checkers.models import registers
 

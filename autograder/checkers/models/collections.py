@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from autograder.base.wording import short
 from autograder.checkers.explanations import describe_outcome
 from autograder.checkers.fast_paths import counter, log
-from autograder.checkers.history import Operation, short
+from autograder.checkers.history import Operation
 from autograder.checkers.model import ANY, Model, Outcome, membership_test
 
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from autograder.base.wording import quote_key, short
 from autograder.checkers.calls import is_open
 from autograder.checkers.explanations import describe_outcome
 from autograder.checkers.fast_paths import chains
 from autograder.checkers.fast_paths.chains import Effect
-from autograder.checkers.history import Operation, quote_key, short
+from autograder.checkers.history import Operation
 from autograder.checkers.model import Model, Outcome
 
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from autograder.base.wording import short
 from autograder.checkers.calls import is_open
 from autograder.checkers.conflict import DoesNotApply
 from autograder.checkers.explanations import describe_outcome
 from autograder.checkers.fast_paths import chains
 from autograder.checkers.fast_paths.chains import Effect
-from autograder.checkers.history import Operation, short
+from autograder.checkers.history import Operation
 from autograder.checkers.model import MISMATCH, MISSING, Model, Outcome, State, membership_test
 
 

@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from typing import Any
 
 from autograder.base.error_codes import MAYBE
+from autograder.base.wording import quote_key, short
 from autograder.checkers.explanations import describe_outcome
 from autograder.checkers.fast_paths import versioned_store
-from autograder.checkers.history import Operation, quote_key, short
+from autograder.checkers.history import Operation
 from autograder.checkers.model import MISMATCH, MISSING, Model, Outcome
 
 

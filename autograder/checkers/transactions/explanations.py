@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from autograder.base.wording import short
 from autograder.checkers.finding import Dependency
-from autograder.checkers.history import Operation, short
+from autograder.checkers.history import Operation
 from autograder.checkers.transactions.cycles import Cycle
 from autograder.checkers.transactions.graph import Kind, Reason
 from autograder.checkers.transactions.levels import ANOMALIES, Level

@@ -7,9 +7,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+from autograder.base.wording import short
 from autograder.checkers.calls import is_open
 from autograder.checkers.finding import Dependency, InvalidHistory
-from autograder.checkers.history import Operation, short
+from autograder.checkers.history import Operation
 
 READ, APPEND, WRITE = "r", "append", "w"
 

@@ -6,10 +6,11 @@ from random import Random
 from typing import Any
 
 from autograder.base.verdict import Verdict
+from autograder.base.wording import short
 from autograder.checkers.calls import succeeded
 from autograder.checkers.eventual_set import key_of
 from autograder.checkers.finding import Finding, Judgement
-from autograder.checkers.history import History, short
+from autograder.checkers.history import History
 from autograder.maelstrom.rpc import Reply, Rpc
 from autograder.maelstrom.workload import Client, Request, Workload
 

@@ -18,8 +18,8 @@ from itertools import islice
 from typing import Any
 
 from autograder.base.failure import Kind
-from autograder.base.wording import format_duration, format_value
-from autograder.checkers.history import Operation, short
+from autograder.base.wording import format_duration, format_value, short
+from autograder.checkers.history import Operation
 from autograder.report.diagram_input import Scene
 from autograder.report.events.causes import (
     direct_causes,

@@ -12,8 +12,8 @@ import re
 from collections.abc import Iterable, Iterator
 from itertools import chain, groupby, pairwise
 
+from autograder.base.wording import format_call, short
 from autograder.checkers import MAYBE, Operation
-from autograder.checkers.history import format_call, short
 from autograder.suites.kv import requirements as req
 from autograder.suites.support.clerks.cancellation import CANCELED
 from autograder.suites.support.clerks.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 from typing import NamedTuple
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.explanations import describe
 from autograder.suites.lock.harness.clients import Client, last_acquire

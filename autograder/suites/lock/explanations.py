@@ -9,8 +9,8 @@ from __future__ import annotations
 from itertools import pairwise, takewhile
 from typing import NamedTuple
 
+from autograder.base.wording import short
 from autograder.checkers import MAYBE, Operation
-from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.harness.clients import CANCELED

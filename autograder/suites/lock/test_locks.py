@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.harness.clients import NAMES, Client
 from autograder.suites.lock.harness.critical_sections import CriticalSections, start

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.harness.fakes import (

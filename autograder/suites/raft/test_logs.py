@@ -6,7 +6,7 @@ import asyncio
 from copy import deepcopy
 from functools import partial
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.group import INVARIANTS

@@ -6,7 +6,7 @@ import asyncio
 import json
 from functools import partial
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.restores import (
     must_have_restored,

@@ -7,7 +7,7 @@ from contextlib import nullcontext
 from typing import Any
 
 from autograder.base.error_codes import error_name
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.cluster.runner.violation import record_of
 from autograder.report.diagram_input import decode_body
 from autograder.suites.support.marks import needs_virtual_time

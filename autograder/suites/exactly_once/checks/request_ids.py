@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from autograder.base.wording import format_call, short
 from autograder.checkers import Operation
-from autograder.checkers.history import format_call, short
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.support.clerks.cancellation import CANCELED
 from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire, is_pending

@@ -6,8 +6,8 @@ from collections import defaultdict
 from collections.abc import Iterator
 from itertools import chain
 
+from autograder.base.wording import short
 from autograder.checkers import Operation
-from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.checks.request_ids import (

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.checks.request_ids import describe_request
 from autograder.suites.support.operations.requests import OLD_REQUEST

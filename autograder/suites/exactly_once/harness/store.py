@@ -8,8 +8,8 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 from autograder.base.catalog import SUITES
+from autograder.base.wording import short
 from autograder.checkers import KeyValue, Operation
-from autograder.checkers.history import short
 from autograder.cluster.message_faults import describe_losses
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.checks.request_ids import numbering_mistakes

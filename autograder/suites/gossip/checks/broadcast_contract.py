@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from itertools import count, islice
 from random import Random
 
-from autograder.checkers.explanations import at
+from autograder.base.wording import at
 from autograder.maelstrom.topology import TOPOLOGIES
 from autograder.maelstrom.workloads.broadcast import READ
 from autograder.suites.gossip import requirements as req

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
-from autograder.checkers.explanations import at
+from autograder.base.wording import at
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.contract import Contract
 from autograder.suites.gossip.harness.calls import Call, JsonBody, calls_of

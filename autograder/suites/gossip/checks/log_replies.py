@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.maelstrom.rpc import Reply, Rpc
 from autograder.maelstrom.workloads.kafka import LIST_RPC, POLL_RPC, SEND_RPC, Offset
 from autograder.suites.gossip import requirements as req

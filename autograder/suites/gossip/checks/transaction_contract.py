@@ -6,7 +6,7 @@ from itertools import count, islice
 from random import Random
 from typing import Any
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.contract import PATIENCE, Contract
 from autograder.suites.gossip.checks.transaction_replies import (

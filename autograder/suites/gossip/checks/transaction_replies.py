@@ -7,8 +7,7 @@ from graphlib import CycleError, TopologicalSorter
 from itertools import pairwise
 from typing import Any
 
-from autograder.checkers.explanations import at
-from autograder.checkers.history import short
+from autograder.base.wording import at, short
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.explanations.causes import requirement_for
 from autograder.suites.gossip.harness.calls import Call, calls_of

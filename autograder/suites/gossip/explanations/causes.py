@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from itertools import pairwise
 
+from autograder.base.wording import at
 from autograder.checkers import Finding, judge_transactions
 from autograder.checkers.calls import is_open, succeeded
-from autograder.checkers.explanations import at
 from autograder.checkers.finding import fail
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.gossip import requirements as req

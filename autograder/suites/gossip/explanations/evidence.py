@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any
 
+from autograder.base.wording import at, short
 from autograder.checkers.calls import succeeded
-from autograder.checkers.explanations import at
-from autograder.checkers.history import short
 from autograder.maelstrom.latency import between_servers
 from autograder.report.diagram_input import decode_body
 from autograder.testkit import Cluster, Run

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from autograder.checkers.explanations import at
+from autograder.base.wording import at
 from autograder.maelstrom.latency import is_client
 from autograder.report.diagram_input import decode_body
 from autograder.suites.gossip.explanations.causes import availability

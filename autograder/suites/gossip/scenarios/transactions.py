@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from itertools import combinations
 from typing import Any
 
+from autograder.base.wording import at
 from autograder.checkers import Operation, judge_transactions
-from autograder.checkers.explanations import at
 from autograder.checkers.history import no_answer
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.transaction_contract import UncommittedContract

@@ -11,9 +11,8 @@ from difflib import SequenceMatcher
 from itertools import groupby, takewhile
 from typing import NamedTuple
 
-from autograder.base.wording import counted
+from autograder.base.wording import counted, short
 from autograder.checkers import Operation, VersionedStore, check
-from autograder.checkers.history import short
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.checks import arguments, describe_reply, describe_request, is_plain
 from autograder.suites.support.operations.requests import MISMATCH, MISSING

@@ -6,8 +6,8 @@ from typing import Any
 
 from autograder.base.catalog import SUITES
 from autograder.base.error_codes import error_name
+from autograder.base.wording import short
 from autograder.checkers import Operation
-from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
 from autograder.testkit import Cluster, Member, Requirement, Session, within
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError

@@ -6,8 +6,8 @@ import asyncio
 from typing import Any, NamedTuple
 
 from autograder.base.catalog import SUITES
+from autograder.base.wording import short
 from autograder.checkers import Lock
-from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.checks import MutualExclusion
 from autograder.suites.lock.explanations import find_mistake

@@ -12,7 +12,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.harness.fakes import (
     ZERO,

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Collection, Iterable
 from functools import partial
 
+from autograder.base.wording import short
 from autograder.checkers import Operation
-from autograder.checkers.history import short
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.checks.monitor import Monitor
 from autograder.suites.quorum.harness.fakes import Entry, Timestamp

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.support.operations.endpoints import send_reply
 from autograder.testkit import Cluster, Message, NodeFault
 from labs.node.messages import DECODE_ERRORS, decode_envelope

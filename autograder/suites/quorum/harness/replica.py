@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 
 from autograder.base.error_codes import error_name
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.harness.fakes import EMPTY, Entry, QueryOk
 from autograder.suites.quorum.harness.store import REPLICA

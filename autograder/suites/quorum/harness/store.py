@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 
 from autograder.base.catalog import SUITES
 from autograder.base.error_codes import error_name
+from autograder.base.wording import short
 from autograder.checkers import KeyValue
-from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.checks.monitor import QUORUMS, TIMESTAMPS, WRITE_BACK, Monitor

@@ -20,7 +20,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.livelock import LivelockDetector
 from autograder.suites.raft.explanations.evidence import last_replies

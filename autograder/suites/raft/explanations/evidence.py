@@ -11,8 +11,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from autograder.base.wording import counted
-from autograder.checkers.history import short
+from autograder.base.wording import counted, short
 from autograder.cluster.runner.violation import cited_requirement, record_of
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness import wire

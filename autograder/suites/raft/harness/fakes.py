@@ -9,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness.wire import (
     Appended,

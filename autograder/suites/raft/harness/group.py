@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any, NamedTuple, TypeVar
 
 from autograder.base.catalog import SUITES
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.invariants import Figure3, Figure3WithoutMajorities
 from autograder.suites.raft.explanations.causes import find_cause

@@ -9,7 +9,7 @@ import asyncio
 from collections import Counter
 from collections.abc import Iterable
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.one_server import Harness

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from functools import partial
 from typing import Any, NamedTuple
 
-from autograder.checkers.history import format_call
+from autograder.base.wording import format_call
 from autograder.cluster.client import Client
 from autograder.cluster.runner.final_checks import spread
 from autograder.suites.replicated import requirements as req

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.checks.deviations import Deviations
 from autograder.suites.shards.harness.configs import SHARDS

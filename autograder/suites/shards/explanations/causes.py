@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from itertools import pairwise
 from typing import Any
 
+from autograder.base.wording import format_call
 from autograder.checkers import MAYBE, Operation
-from autograder.checkers.history import format_call
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.explanations.config_history import name_with_config

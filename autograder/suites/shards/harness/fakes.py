@@ -13,9 +13,8 @@ from typing import Any
 
 import msgspec
 
-from autograder.base.wording import join_names
+from autograder.base.wording import format_call, join_names, short
 from autograder.checkers import MAYBE
-from autograder.checkers.history import format_call, short
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.checks.assignments import stored_configs
 from autograder.suites.shards.explanations.config_history import diagnose_controllers

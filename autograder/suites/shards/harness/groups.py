@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.cluster.client import Client
 from autograder.suites.support.groups.fake_log import FAKE_LOG
 from autograder.suites.support.groups.fake_raft import start_server

@@ -9,7 +9,7 @@ from functools import partial
 from itertools import count
 from typing import Any, NamedTuple
 
-from autograder.checkers.history import format_call
+from autograder.base.wording import format_call
 from autograder.cluster.client import Client
 from autograder.suites.shards.explanations.causes import diagnose_server
 from autograder.suites.shards.harness.configs import shard_of

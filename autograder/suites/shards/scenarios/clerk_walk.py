@@ -7,7 +7,7 @@ from random import Random
 
 from msgspec.structs import replace
 
-from autograder.checkers.history import format_call
+from autograder.base.wording import format_call
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.harness.clerks import (
     FAILOVER_LIMIT,

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from itertools import count, islice
 from random import Random
 
-from autograder.checkers.history import format_call
+from autograder.base.wording import format_call
 from autograder.suites.shards.explanations.walk_script import OVERLAPS, Logged, shorten
 from autograder.suites.shards.harness.configs import SHARDS, key_in, shard_of
 from autograder.suites.shards.harness.groups import BYSTANDER

@@ -105,12 +105,12 @@ async def items_by_prefix(store: Store) -> None:
         for key, _ in expected:
             if key not in returned:
                 raise req.LISTING.broken(
-                    f"items({short(prefix)}) lacks the key {short(key)}; "
+                    f"items({quote(prefix)}) lacks the key {quote(key)}; "
                     "expected every key with that prefix"
                 )
         if actual != expected:
             raise req.LISTING.broken(
-                f"items({short(prefix)}) returned {short(actual)}; expected {short(expected)}"
+                f"items({quote(prefix)}) returned {quote(actual)}; expected {quote(expected)}"
             )
 
 
@@ -236,7 +236,7 @@ async def put(store: Store, key: str, value: str, version: int) -> None:
     error = await error_of(store.put(key, value, version))
     if error is not None:
         raise unexpected(error, "put").broken(
-            f"put({short(key)}) with version {version} {describe_outcome(error)}; expected success"
+            f"put({quote(key)}) with version {version} {describe_outcome(error)}; expected success"
         )
 
 
@@ -244,14 +244,14 @@ async def expect(
     store: Store, key: str, value: str, version: int, requirement: Requirement = req.STORED_ENTRIES
 ) -> None:
     """Check that `get` returns this value and version."""
-    expected = f"{short(value)} with version {version}"
+    expected = f"{quote(value)} with version {version}"
     try:
         actual = await store.get(key)
     except KeyDoesNotExist:
         raise requirement.broken(
-            f"get({short(key)}) raised KeyDoesNotExist; expected {expected}"
+            f"get({quote(key)}) raised KeyDoesNotExist; expected {expected}"
         ) from None
-    observed = f"get({short(key)}) returned {short(actual.value)} with version {actual.version}"
+    observed = f"get({quote(key)}) returned {quote(actual.value)} with version {actual.version}"
     if actual != (value, version):
         raise requirement.broken(f"{observed}; expected {expected}")
 
@@ -272,7 +272,7 @@ async def expect_items(
         raise requirement.broken(f"{context}items() {difference}")
     keys = [key for key, _ in actual]
     if keys != sorted(wanted):
-        raise req.KEY_ORDER.broken(f"items() returned the keys {short(keys)}; expected key order")
+        raise req.KEY_ORDER.broken(f"items() returned the keys {quote(keys)}; expected key order")
 
 
 def has_inflated_version(actual: Mapping[str, Entry], expected: Mapping[str, Entry]) -> bool:
@@ -285,11 +285,11 @@ def describe_difference(actual: Mapping[str, object], expected: Mapping[str, obj
     """Describe the first key that differs, as a phrase such as "lacks the key 'a'", or return ""."""
     for key in sorted(actual.keys() | expected.keys()):
         if key not in actual:
-            return f"lacks the key {short(key)}"
+            return f"lacks the key {quote(key)}"
         if key not in expected:
-            return f"has the key {short(key)}, which was never stored"
+            return f"has the key {quote(key)}, which was never stored"
         if actual[key] != expected[key]:
-            return f"has {short(actual[key])} for the key {short(key)}; expected {short(expected[key])}"
+            return f"has {quote(actual[key])} for the key {quote(key)}; expected {quote(expected[key])}"
     return ""
 
 
@@ -335,7 +335,7 @@ def describe_outcome(error: RPCError | None) -> str:
     return f"raised {_ERRORS.name(error.code)} ({error})"
 
 
-def short(value: object) -> str:
+def quote(value: object) -> str:
     """Return the `repr` of a value, with the middle omitted if it is long."""
     text = repr(value)
     return text if len(text) <= 100 else f"{text[:60]}...{text[-20:]} ({len(text)} characters)"

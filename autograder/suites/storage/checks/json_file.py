@@ -11,7 +11,7 @@ import msgspec
 from autograder.checkers import Operation
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.checks.conformance import describe_difference, short
+from autograder.suites.storage.checks.conformance import describe_difference, quote
 from autograder.suites.storage.harness.interface import Entry
 from autograder.testkit import SimulatedDisk
 from labs.node import Disk
@@ -36,7 +36,7 @@ def describe_content(content: bytes | None) -> str:
     """Complete the sentence "store.json ..." with its text on one line."""
     if not content:
         return "does not exist." if content is None else "is empty."
-    return "contains " + short(re.sub(r"\n *", "", content.decode(errors="replace")))
+    return "contains " + quote(re.sub(r"\n *", "", content.decode(errors="replace")))
 
 
 def is_json(content: bytes | None) -> bool:
@@ -102,9 +102,9 @@ def problem_with(content: bytes, entries: Mapping[str, Entry], any_layout: bool 
         text = content.decode()
         parsed = json.loads(text)
     except ValueError as error:
-        return f"is not valid UTF-8 JSON ({error}): {short(content)}"
+        return f"is not valid UTF-8 JSON ({error}): {quote(content)}"
     if not isinstance(parsed, dict):
-        return f"does not contain a JSON object: {short(content)}"
+        return f"does not contain a JSON object: {quote(content)}"
     plain = {key: entry._asdict() for key, entry in entries.items()}
     if any_layout or parsed != plain:
         return describe_difference(parsed, plain)
@@ -115,10 +115,10 @@ def _first_difference(actual: list[str], expected: list[str]) -> str:
     """Describe the first line that differs, or return ""."""
     for n, line in enumerate(expected):
         if n >= len(actual):
-            return f"has the wrong format: line {n + 1} is missing; expected {short(line)}"
+            return f"has the wrong format: line {n + 1} is missing; expected {quote(line)}"
         if actual[n] != line:
             return (
-                f"has the wrong format: line {n + 1} is {short(actual[n])}; expected {short(line)}"
+                f"has the wrong format: line {n + 1} is {quote(actual[n])}; expected {quote(line)}"
             )
     return "" if len(actual) == len(expected) else f"has extra text after line {len(expected)}"
 
@@ -133,7 +133,7 @@ def corrupted_files(content: bytes) -> Iterator[tuple[str, bytes]]:
     yield "it contains invalid UTF-8", content.replace(b"one", b"o\xffe")
     yield "its whole text appears twice", content + content
     for text in _INVALID_FILES:
-        yield f"it contains {short(text)}", text.encode()
+        yield f"it contains {quote(text)}", text.encode()
 
 
 _VALID_ENTRY = '{"value": "x", "version": 1}'

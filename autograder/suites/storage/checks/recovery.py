@@ -16,7 +16,7 @@ from autograder.suites.storage.checks.conformance import (
     describe_difference,
     has_inflated_version,
     put,
-    short,
+    quote,
     unexpected,
 )
 from autograder.suites.storage.harness.crash_simulation import Files, files_of, record_steps
@@ -150,7 +150,7 @@ class RecoveryChecker:
         """Name the first lost put if `recovered` is an earlier state, or else the first wrong key."""
         for n, state in enumerate(self._states[:done]):
             if recovered == state:
-                key = short(self._puts[n].key)
+                key = quote(self._puts[n].key)
                 return f"put {n + 1} (of the key {key}) was lost, although it had been acknowledged"
         allowed = self._states[done : done + 2]
         closest = min(

@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from autograder.checkers.history import format_call
+from autograder.base.wording import format_call
 from autograder.suites.support.clerks.contract import (
     Attempt,
     Breach,

@@ -5,8 +5,8 @@ from __future__ import annotations
 import enum
 from typing import Any, NamedTuple
 
+from autograder.base.wording import short
 from autograder.checkers import MAYBE, Operation
-from autograder.checkers.history import short
 from autograder.suites.support.clerks.fake_clerk import FakeClerk
 from autograder.suites.support.clerks.handle import ClerkHandle
 from autograder.suites.support.operations.pending import PendingOperation, operation_name, overdue

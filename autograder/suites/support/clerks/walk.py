@@ -8,7 +8,7 @@ from contextlib import suppress
 from itertools import groupby
 from random import Random
 
-from autograder.checkers.history import format_call
+from autograder.base.wording import format_call
 from autograder.suites.support.clerks.contract import ClerkContract
 from autograder.suites.support.clerks.scripted_store import Fate, ScriptedStore
 from autograder.suites.support.operations.requests import DEPOSED, describe

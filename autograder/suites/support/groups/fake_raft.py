@@ -15,7 +15,7 @@ import msgspec
 
 from autograder.base.catalog import SUITES
 from autograder.base.error_codes import error_name
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.support.groups.rsm_requirements import APPLY_RETURNS, SNAPSHOT_INDEX
 from autograder.testkit import Cluster, Event, Kind, Member, Requirement
 from labs.node import RPCError

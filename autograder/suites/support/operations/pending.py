@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any, Unpack
 
+from autograder.base.wording import format_call
 from autograder.checkers import Operation
-from autograder.checkers.history import format_call
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testkit import Requirement, Violation

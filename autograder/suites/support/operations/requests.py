@@ -6,7 +6,7 @@ from typing import Any, NamedTuple, Self
 
 from autograder.base import error_codes
 from autograder.base.error_codes import error_name
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.cluster.client import Client
 from autograder.suites.support.operations.pending import PendingOperation, operation_name, overdue
 from autograder.testkit import Cluster, Session, Violation

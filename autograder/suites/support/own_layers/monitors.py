@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any, NamedTuple
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.raft import requirements as raft
 from autograder.suites.raft.checks.invariants import Figure3, Place
 from autograder.suites.support.groups import rsm_requirements as rsm

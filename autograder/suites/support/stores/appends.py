@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from autograder.base.wording import short
 from autograder.checkers import Operation
-from autograder.checkers.history import short
 from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 
 _TERMINATOR = ";"  # ends each appended string, and appears nowhere else in it

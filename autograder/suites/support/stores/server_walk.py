@@ -14,7 +14,7 @@ from itertools import permutations
 from random import Random
 from typing import ClassVar, NamedTuple
 
-from autograder.checkers.history import format_call
+from autograder.base.wording import format_call
 from autograder.suites.support.operations.requests import (
     MISMATCH,
     MISSING,

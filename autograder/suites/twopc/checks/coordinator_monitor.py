@@ -17,7 +17,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import NamedTuple
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.checks.ledger import (
     COORDINATOR,

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.testkit import Event, Message
 from labs.node.messages import DECODE_ERRORS
 

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.report.diagram_input import decode_body
 from autograder.suites.support.groups.group import Group
 from autograder.suites.support.groups.simulated_group import SimulatedGroup

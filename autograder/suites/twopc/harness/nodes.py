@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 import msgspec
 
 from autograder.base.catalog import SUITES
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.support.groups.fake_log import ASK, FAKE_LOG, PATIENT_ASK
 from autograder.suites.support.groups.fake_raft import Server, start_server
 from autograder.suites.support.operations.requests import DEPOSED

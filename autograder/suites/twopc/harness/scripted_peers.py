@@ -10,7 +10,7 @@ from random import Random
 from typing import Any, NamedTuple
 
 from autograder.base.error_codes import error_name
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.support.operations.endpoints import attach_client, error_body, send_reply
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.checks.coordinator_monitor import SLACK, Monitor

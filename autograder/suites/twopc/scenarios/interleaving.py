@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from random import Random
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.twopc.checks.ledger import Transaction
 from autograder.suites.twopc.checks.participant_monitor import find_conflict
 from autograder.suites.twopc.harness.scripted_coordinator import NEVER_WRITTEN, ScriptedCoordinator

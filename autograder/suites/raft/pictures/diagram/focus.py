@@ -13,7 +13,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.report.diagram_input import Scene
 from autograder.report.events.causes import earlier_cases, is_undelivered, trigger_of
 from autograder.report.events.model import DiagramEvent

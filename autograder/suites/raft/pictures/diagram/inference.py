@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from autograder.checkers.history import short
+from autograder.base.wording import short
 from autograder.suites.raft.harness import wire
 from autograder.suites.raft.harness.wire import (
     Appended,

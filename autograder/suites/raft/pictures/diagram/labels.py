@@ -8,8 +8,7 @@ from itertools import groupby
 from typing import Any, NamedTuple
 
 from autograder.base.sanitize import line
-from autograder.base.wording import format_value, join_names
-from autograder.checkers.history import short
+from autograder.base.wording import format_value, join_names, short
 from autograder.cluster.trace import MethodCall
 from autograder.report.events.lanes import natural_key
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
