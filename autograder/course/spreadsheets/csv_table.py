@@ -151,6 +151,7 @@ def _parse_table(file: Path, data: bytes, save_as: str) -> Table:
     if text.count(separator) + max(text.count("\n"), text.count("\r")) > MAX_CELLS:
         raise TableError(f"{file} has more than {MAX_CELLS:,} cells.")
     rows = list(map(Row, _split(text, separator)))
+    _require_closed_quotes(file, text, separator)
     quotes_all = bool(rows) and text.startswith(separator.join(f'"{c}"' for c in rows[0].raw))
     newline = "\r\n" if "\r" in text else "\n"
     return Table(rows, encoding_of(data), separator, newline, quotes_all)
@@ -159,6 +160,26 @@ def _parse_table(file: Path, data: bytes, save_as: str) -> Table:
 def _split(text: str, separator: str) -> Iterator[list[str]]:
     csv.field_size_limit(_MAX_TABLE_BYTES)  # a cell of Moodle's worksheet may hold a whole essay
     return csv.reader(io.StringIO(text, newline=""), delimiter=separator)
+
+
+def _require_closed_quotes(file: Path, text: str, separator: str) -> None:
+    """Raise `TableError` if a stray quotation mark has merged several lines into one cell.
+
+    Within one line, as in `"Annie" in class`, it loses nothing and is accepted.
+    """
+    reader = csv.reader(io.StringIO(text, newline=""), delimiter=separator, strict=True)
+    while True:
+        first = reader.line_num + 1
+        try:
+            next(reader)
+        except StopIteration:
+            return
+        except csv.Error:
+            if reader.line_num > first:
+                raise TableError(
+                    f"{file}: line {first} has an unclosed quotation mark. "
+                    "Close it at the end of its cell."
+                ) from None
 
 
 def _separator_of(sample: str) -> str:

@@ -15,7 +15,7 @@ from click.testing import CliRunner, Result
 from autograder.base.catalog import LABS
 from autograder.cli.marks import marks_command
 from autograder.course.lms.columns import find_column
-from autograder.course.spreadsheets.csv_table import read_table
+from autograder.course.spreadsheets.csv_table import TableError, read_table
 from tests.course.lms.imports import ROSTERS, SAMPLES
 
 POINTS = {
@@ -233,7 +233,12 @@ def test_a_changed_cell_is_the_only_one_that_changes() -> None:
     file, value = Path("table.csv"), 'x,"y"\n'
     for text in texts(500):
         file.write_bytes(f"sep=,\n{text}".encode())
-        table = read_table(file)
+        try:
+            table = read_table(file)
+        except TableError:  # it has an unclosed quotation mark
+            with pytest.raises(csv.Error):
+                list(csv.reader(io.StringIO(text, newline=""), strict=True))
+            continue
         rows = [list(row.raw) for row in table.rows]
         rows[-1][:1] = [value]
         changed = table.changed({(len(rows) - 1, 0): value}).encode().decode()

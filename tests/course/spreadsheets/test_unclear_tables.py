@@ -50,6 +50,16 @@ def test_a_comma_needs_quotation_marks(text, read):
         read(FILE)
 
 
+@pytest.mark.parametrize(("text", "read"), TABLES.values(), ids=TABLES)
+@pytest.mark.parametrize("later", ["Anna Lee", '"Lee, Anna"'])
+def test_an_open_quotation_mark_does_not_hide_the_later_rows(text, read, later):
+    last_row = text.splitlines(keepends=True)[-1]
+    FILE.write_text(text.format('"Müller, Béla') + last_row.format(later), "utf-8")
+    line = text.count("\n")
+    with pytest.raises(ERRORS, match=rf"table.csv: line {line} has an unclosed quotation"):
+        read(FILE)
+
+
 @pytest.mark.parametrize(
     "rows", [[["Name"], ["Müller", "Béla"]], [["Name", "Username"], ["Müller", " Béla", "s1"]]]
 )
@@ -71,6 +81,8 @@ def test_a_name_that_a_spreadsheet_has_split_is_noticed(rows):
         "Name, Username\nAnna Lee, alee,\n",
         "Name,Username,\nAnna Lee,alee,repeats the course\n",
         "Name\nAnna Lee,alee@u.example\n",
+        'Name,Username,Note\nAnna Lee,alee,"Annie" in class\n',
+        'Name,Username,Note\nAnna Lee,alee,"one line\nand another"\n',
         "Class list\nAnna Lee,alee@u.example\n",
         f"Name,Username,Online text\nAnna Lee,alee,{'x' * 200_000}\n",
     ],
