@@ -44,7 +44,7 @@ class Trial:
     """The record of one run of a workload.
 
     Attributes:
-        ending: Whether the nodes ran to the end, and otherwise what stopped them.
+        ending: A pass if the nodes ran to the end, or else the error that stopped them.
         judgement: The checker's result on the history.
         run: The workload's state, or None if the nodes did not start.
         timed_out: Whether `ending` is a missed deadline.
@@ -173,7 +173,7 @@ def _check_history(trial: Trial, run: Run) -> Judgement:
 
 
 def _prefer_safety(trial: Trial, run: Run, judgement: Judgement) -> Judgement:
-    """Check a failed history again without its final reads, and report what still fails.
+    """Check a failed history again without its final reads, and prefer any violation that remains.
 
     For example, a counter whose last read is stale may only need more time to converge. One that
     returned a sum that never existed is wrong, however long it runs.

@@ -10,7 +10,6 @@ in a frame. After that, fixed-size requests and answers alternate.
 from __future__ import annotations
 
 import ctypes
-import functools
 import os
 import signal
 import socket
@@ -21,7 +20,7 @@ from contextlib import suppress
 import msgspec
 
 from labs.node.hosts import limits
-from labs.node.hosts.confinement import Confinement, choose, prepare, switch_user
+from labs.node.hosts.confinement import Confinement, choose, libc, prepare, switch_user
 from labs.node.hosts.control import Channel, ChannelClosed
 from labs.node.hosts.preload import ProvidedFiles, preload_modules
 
@@ -46,12 +45,6 @@ _USUAL_FREE_BLOCKS = 32  # about the free heap of a zygote with cached bytecode
 _MAX_BLOCKS = 1024
 PR_SET_PDEATHSIG = 1
 PR_SET_THP_DISABLE = 41
-
-
-@functools.cache
-def libc() -> ctypes.CDLL:
-    """Load the C library once, so that forked children inherit it."""
-    return ctypes.CDLL(None)
 
 
 def die_with_parent() -> bool:
