@@ -61,9 +61,8 @@ class Causes:
         opening = next((op for op in reversed(own) if op.name in _OPENINGS), own[-1])
         puts = [op for op in own if op.name == "put"]
         if own[-1].error == STORAGE_DAMAGED and cites(error, req.CRASH_SAFE) and is_json(content):
-            self._cluster.trace.faults_since = (
-                self._cluster.engine.now
-            )  # no fault has torn the file
+            # No fault has torn the file.
+            self._cluster.trace.faults_since = self._cluster.engine.now
             error = req.VALID_FILE.broken(str(error))
         if cites(error, req.STORED_ENTRIES, req.VALID_CALL, req.VERSION_CHECK, req.REOPENED):
             lines.append(f"The last calls: {'; '.join(map(_describe_call, own[-4:]))}.")

@@ -73,10 +73,8 @@ def blame_delay(wire: Wire, for_clerk: Requirement, for_server: Requirement, cle
         waiting = (
             max(c.arrived, faults[-1].now) for c in wire.calls if c.arrived and not c.answered
         )
-        is_slow, faults = (
-            any(wire.cluster.engine.now - since > _SILENT for since in waiting),
-            [],
-        )
+        is_slow = any(wire.cluster.engine.now - since > _SILENT for since in waiting)
+        faults = []
     if not is_slow or faults:
         return Mistake(for_clerk)
     proof = f"{wire.server} left a request without a reply for {delays[-1] / 1e6:.3f} s."
