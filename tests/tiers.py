@@ -101,7 +101,7 @@ _OTHER_COMMANDS = """\
 This is the fast tier of the project's own tests. To run other tests:
   pytest labs/kv      your solution of a lab
   pytest solutions/   the reference solutions
-  make test-all       every tier, which can take an hour"""
+  make test-all       every tier, which takes over an hour"""
 
 
 def sampled(cases: Iterable[object], *sample: object) -> list[object]:
