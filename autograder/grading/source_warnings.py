@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import ast
 import re
-import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from pathlib import Path
@@ -18,11 +17,10 @@ from autograder.base.catalog import GIVEN, LABS, given_file, own_files
 from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.version import current_version
 from autograder.grading.fingerprints import fingerprint, is_handout_version, provided_files
-from autograder.grading.validation import file_problem
+from autograder.grading.sources import parse, read_program, read_source
 
 OUTDATED = "Your labs are older than the installed autograder. Run `autograder update`."
 _MAX_NOTICES = 10
-_MAX_FILES = 100  # that are searched in each lab's directory
 _LAB = "|".join(LABS)
 _IMPORT_LINE = re.compile(r"[ \t]*(?:from|import)[ \t][^#]{0,300}")
 _THROUGH_LABS = re.compile(
@@ -30,7 +28,6 @@ _THROUGH_LABS = re.compile(
 )
 _STARTS_WITH_COMPARISON = re.compile(r"^[ \t]*\w[\w.]{0,200}(?:\[.{0,200})? ?==", re.MULTILINE)
 _MAX_PARSED, _MAX_QUOTED = 200_000, 80  # characters of a file, and of a line
-_IMPORTED_LAB = re.compile(rf"^[ \t]*(?:from|import) +(?:labs\.)?({_LAB})\b", re.MULTILINE)
 
 
 def find_notices(root: Path, labs: Iterable[str], tests: Sequence[Path] = ()) -> list[str]:
@@ -41,12 +38,12 @@ def find_notices(root: Path, labs: Iterable[str], tests: Sequence[Path] = ()) ->
         labs: The names of the labs under test.
         tests: The student's own test files, which are searched for imports too.
     """
-    sources = _read_sources(root, labs)
+    sources = read_program(root, labs)
     used = {name.partition("/")[0] for name in sources}
     programs = dict(sources)  # a test may compare values only to see whether that raises
     for test in tests:
         name = test.relative_to(root).as_posix() if test.is_relative_to(root) else test.name
-        sources[name] = _read(test.parent, test.name)
+        sources[name] = read_source(test.parent, test.name)
     is_given = root.resolve() == GIVEN  # as in a clone or handout, where `labs` is the student's
     notices = [*_edited_files(root, used, is_given)]
     for name, text in sources.items():
@@ -57,26 +54,6 @@ def find_notices(root: Path, labs: Iterable[str], tests: Sequence[Path] = ()) ->
     return shown + (["further warnings are not shown"] if notices[_MAX_NOTICES:] else [])
 
 
-def _read(root: Path, file: str) -> str:
-    """Return a file's text, or "" if it is missing or not safe to read."""
-    try:
-        return "" if file_problem(root, file) else (root / file).read_text("utf-8-sig", "replace")
-    except OSError:
-        return ""
-
-
-def _read_sources(root: Path, labs: Iterable[str]) -> dict[str, str]:
-    """Return the text of each Python file of these labs and the labs that they import, except tests."""
-    sources: dict[str, str] = {}
-    names = list(dict.fromkeys(labs))
-    for lab in names:  # the list grows
-        for path in sorted((root / lab).glob("*.py"))[:_MAX_FILES]:
-            if not (path.name.startswith("test_") or path.name.endswith("_test.py")):
-                text = sources[f"{lab}/{path.name}"] = _read(root, f"{lab}/{path.name}")
-                names += sorted(set(_IMPORTED_LAB.findall(text)).difference(names))
-    return sources
-
-
 def _edited_files(root: Path, labs: set[str], is_given: bool) -> Iterator[str]:
     """Yield a warning for each provided file that matches no version that was handed out."""
     delivered = _node_library_digests(root)
@@ -84,10 +61,10 @@ def _edited_files(root: Path, labs: set[str], is_given: bool) -> Iterator[str]:
     edited = [
         file
         for file in (*files, *delivered)
-        if (text := _read(root, file))
+        if (text := read_source(root, file))
         and not is_handout_version(text, file)
         and not fingerprint(text).startswith(delivered.get(file, ()))
-        and (is_given or text != _read(GIVEN, file))
+        and (is_given or text != read_source(GIVEN, file))
     ]
     for file in edited:
         effect = (
@@ -105,7 +82,7 @@ class _Manifest(msgspec.Struct):
 
 def _read_manifest(root: Path) -> _Manifest:
     try:
-        return msgspec.json.decode(_read(root, "manifest.json"), type=_Manifest)
+        return msgspec.json.decode(read_source(root, "manifest.json"), type=_Manifest)
     except (ValueError, RecursionError):
         return _Manifest()
 
@@ -151,10 +128,7 @@ def _unused_comparisons(file: str, text: str) -> Iterator[str]:
     """Yield a warning for each statement such as `self.tasks[n] == "done"`."""
     if len(text) > _MAX_PARSED or not _STARTS_WITH_COMPARISON.search(text):
         return
-    try:
-        with warnings.catch_warnings(action="ignore"):
-            tree = ast.parse(text)
-    except (SyntaxError, ValueError, RecursionError, MemoryError):  # the tests report those
+    if (tree := parse(text)) is None:
         return
     for node in ast.walk(tree):
         match node:

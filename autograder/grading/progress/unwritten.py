@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import ast
 import re
-import warnings
 from collections.abc import Collection, Iterable, Iterator
-from contextlib import suppress
 from pathlib import Path
 
-from autograder.grading.validation import file_problem
+from autograder.grading.sources import parse, read_source
 
 _STUB = re.compile(r"(?m)^[ \t]*raise NotImplementedError\(\s*[\"']([\w.]+) is not implemented")
 
@@ -21,7 +19,7 @@ def stubs_in(source: str) -> dict[str, int]:
 
 def find_stubs(root: Path, files: Iterable[str]) -> dict[str, int]:
     """Return the line of each stub in these files, by a name such as "raft/log.py:Log.vote"."""
-    texts = _read(root, files)
+    texts = {file: read_source(root, file) for file in files}
     return {
         f"{file}:{name}": line for file in texts for name, line in stubs_in(texts[file]).items()
     }
@@ -32,12 +30,8 @@ def may_use(root: Path, files: Iterable[str], names: Collection[str]) -> bool:
 
     Imports and annotations don't count, because a stub comes with those.
     """
-    try:
-        with warnings.catch_warnings(action="ignore"):
-            trees = [ast.parse(text) for text in _read(root, files).values()]
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
-        return True
-    return any(name in names for tree in trees for name in _names_read(tree))
+    trees = (parse(read_source(root, file)) for file in files)
+    return any(tree is None or any(name in names for name in _names_read(tree)) for tree in trees)
 
 
 def _names_read(tree: ast.AST) -> Iterator[str]:
@@ -49,11 +43,3 @@ def _names_read(tree: ast.AST) -> Iterator[str]:
         match node:
             case ast.Name(name, ast.Load()) | ast.Attribute(_, name, ast.Load()):
                 yield name
-
-
-def _read(root: Path, files: Iterable[str]) -> dict[str, str]:
-    texts = {}
-    for file in (file for file in files if not file_problem(root, file)):
-        with suppress(OSError):  # the tests report an unreadable file
-            texts[file] = (root / file).read_text("utf-8-sig", errors="replace")
-    return texts

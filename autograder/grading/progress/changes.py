@@ -1,0 +1,107 @@
+"""The difference between two versions of a student's files: the changed functions, and the changed lines.
+
+Functions are compared as syntax trees, so a new comment or a moved function is no change.
+"""
+
+from __future__ import annotations
+
+import ast
+import difflib
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from autograder.base.sanitize import MAX_SENTENCE, line
+from autograder.base.wording import join_names
+from autograder.grading.sources import parse
+
+Files = Mapping[str, str]  # texts by names such as "raft/log.py"
+_MAX_NAMES = 6
+_OTHER_CODE = "the code outside functions"
+
+
+class Change(NamedTuple):
+    """A function or a constant that differs, such as "Log.vote". `line` is 0 if it was deleted."""
+
+    file: str
+    name: str
+    line: int
+
+
+def changed_definitions(old: Files, new: Files) -> list[Change]:
+    """Return the definitions that were edited, added or deleted, except in a file that cannot be parsed."""
+    changes = []
+    for file in (file for file in {**new, **old} if old.get(file) != new.get(file)):
+        old_tree, new_tree = parse(old.get(file, "")), parse(new.get(file, ""))
+        if old_tree and new_tree:
+            before, after = _definitions(old_tree), _definitions(new_tree)
+            changes += [
+                Change(file, name, nodes[0].lineno)
+                for name, nodes in after.items()
+                if not _is_same(nodes, before.get(name, []))
+            ]
+            changes += [Change(file, name, 0) for name in before if name not in after]
+    return changes
+
+
+def describe_changes(old: Files, new: Files) -> str:
+    """Name the changed definitions, as in "Log.vote and Log.term in raft/log.py", or return ""."""
+    changes = changed_definitions(old, new)
+    names: dict[str, list[str]] = {}
+    for change in changes[:_MAX_NAMES]:
+        names.setdefault(change.file, []).append(
+            change.name + ("" if change.line else " (deleted)")
+        )
+    parts = [f"{join_names(each)} in {file}" for file, each in names.items()]
+    parts += [f"{len(changes) - _MAX_NAMES} more"] if changes[_MAX_NAMES:] else []
+    return line("; ".join(parts), MAX_SENTENCE)
+
+
+def diff_lines(old: Files, new: Files, context: int = 3) -> Iterator[str]:
+    """Yield each changed place, as in "raft/log.py:12", followed by its lines after "-", "+" or " "."""
+    for file in (file for file in {**new, **old} if old.get(file) != new.get(file)):
+        before, after = old.get(file, "").split("\n"), new.get(file, "").split("\n")
+        for group in difflib.SequenceMatcher(None, before, after).get_grouped_opcodes(context):
+            first = next(start for kind, _, _, start, _ in group if kind != "equal")
+            yield line(f"{file}:{first + 1}", MAX_SENTENCE)
+            for kind, old_start, old_end, start, end in group:
+                marked = [("-", text) for text in before[old_start:old_end] if kind != "equal"]
+                marked += [(" " if kind == "equal" else "+", text) for text in after[start:end]]
+                yield from (line(f"{mark} {text}", MAX_SENTENCE) for mark, text in marked)
+
+
+def _definitions(tree: ast.Module) -> dict[str, list[ast.stmt]]:
+    """Return the statements that define each name. Imports are left out, because they rarely matter."""
+    definitions: dict[str, list[ast.stmt]] = {}
+    for name, node in _named_statements(tree.body, ""):
+        definitions.setdefault(name, []).append(node)
+    return definitions
+
+
+def _named_statements(body: list[ast.stmt], prefix: str) -> Iterator[tuple[str, ast.stmt]]:
+    for node in _without_docstring(body):
+        match node:
+            case ast.ClassDef(name):
+                yield from _named_statements(node.body, f"{prefix}{name}.")
+            case ast.FunctionDef(name) | ast.AsyncFunctionDef(name):
+                node.body = _without_docstring(node.body)
+                yield prefix + name, node
+            case ast.Assign([ast.Name(name)]) | ast.AnnAssign(ast.Name(name)):
+                yield prefix + name, node
+            case ast.Import() | ast.ImportFrom() | ast.Pass():
+                pass
+            case _:
+                yield prefix.removesuffix(".") or _OTHER_CODE, node
+
+
+def _without_docstring(body: list[ast.stmt]) -> list[ast.stmt]:
+    match body:
+        case [ast.Expr(ast.Constant(str())), *rest]:
+            return rest
+    return body
+
+
+def _is_same(first: list[ast.stmt], second: list[ast.stmt]) -> bool:
+    try:
+        return [*map(ast.dump, first)] == [*map(ast.dump, second)]
+    except (RecursionError, ValueError):  # an extremely long expression or integer
+        return False
