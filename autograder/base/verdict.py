@@ -132,6 +132,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
         charged: Whether the test failed only to pay for a safety violation among its `findings`.
         excerpt: The contents of `code` as data, unless the verdict is older.
         run: Whether the test ran, or None if the verdict is older. See `run_status`.
+        plan: The value of `--plan` in `command`, if it has one.
     """
 
     __test__ = False
@@ -159,6 +160,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
     charged: bool = False
     excerpt: tuple[Function, ...] = ()
     run: RunStatus | None = None
+    plan: str = ""
 
     @property
     def run_status(self) -> RunStatus:

@@ -274,6 +274,7 @@ def _build_verdict(
     elif reported.is_disturbed:
         status = RunStatus.DISTURBED
     lower = lower_lab(reported.failure, lab_name(item.path)) if is_optional(item.obj) else ""
+    command = session.command(item, reported.seed, plan)
     return TestVerdict(
         name=item.name,
         points=max_points if passed else 0,
@@ -282,7 +283,7 @@ def _build_verdict(
         promise=" ".join((inspect.getdoc(item.obj) or item.name).split()),
         evidence=evidence,
         seed=reported.seed,
-        command=session.command(item, reported.seed, plan),
+        command=command,
         virtual_seconds=round(sum(o.virtual_seconds for o in outcomes), 6),
         real_seconds=round(sum(o.real_seconds for o in outcomes), 6),
         rule=f"the rules in labs/{lower}/README.md"
@@ -296,6 +297,7 @@ def _build_verdict(
         findings=_distinct_findings(session, item, outcomes),
         charged=reported.is_excused and not passed,
         run=status,
+        plan=str(plan) if command and plan is not None else "",
     )
 
 
@@ -323,4 +325,5 @@ def _with_minimized_run(
         events=minimized.outcome.length,
         command=command,
         smaller=describe_reduction(failed, minimized),
+        plan=str(minimized.plan) if command else "",  # a hidden test's faults stay secret
     )
