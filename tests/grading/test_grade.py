@@ -175,7 +175,7 @@ def test_unusable_file_is_reported_once(root: Path, name: str) -> None:
 
 WRONG = {
     "syntax": ("def (", "w1: mapreduce/worker.py:1: SyntaxError: invalid syntax"),
-    "nul": ("x = '\0'", "source code string cannot contain null bytes"),
+    "nul": ("x = '\0'", "mapreduce/worker.py:1: this line contains a null byte"),
     "name": ("class Wroker: pass", "mapreduce/worker.py: there is no Worker in this file"),
     "no node": ("class Worker: pass", "mapreduce/worker.py:1: Worker is not a Node"),
     "import": ("import numpie", "mapreduce/worker.py:1"),

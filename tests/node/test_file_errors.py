@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+from pathlib import Path
 
 import pytest
 
+from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Runner
-from tests.helpers import write_root
+from tests.helpers import runner, write_root
 from tests.node.error_cases import (
     FILE,
     IMPORTS,
@@ -57,7 +59,7 @@ ERRORS = {
         "\ndef f():\npass  # here",
         "{}: IndentationError: expected an indented block after function definition on line 9",
     ),
-    "a null byte": in_file("\0", "lab/server.py: source code string cannot contain null bytes"),
+    "a null byte": in_file("\0  # here", "{}: this line contains a null byte. Delete it"),
     "an unknown package": in_file(
         "import numpy  # here",
         "{}: No module named 'numpy'. A node can import only the standard library, labs.node "
@@ -68,6 +70,9 @@ ERRORS = {
     ),
     "a lab file imported without its package": in_file(
         "import sibling  # here", "{}: No module named 'sibling'. Write from lab import sibling"
+    ),
+    "a missing lab file": in_file(
+        "from lab.log import Log  # here", "{}: No module named 'lab.log'. lab/log.py is missing"
     ),
     "an import of an undefined name": in_file(
         "from lab.sibling import Thing  # here",
@@ -147,3 +152,38 @@ class Server(Node):
 def test_valid_programs_get_no_errors_or_warnings(session: Runner, name: str) -> None:
     write_root(session.settings.root, {FILE: IMPORTS + MESSAGES + VALID[name]})
     assert session.run_once(greet, 1).seen == ""
+
+
+# ---- encodings -----------------------------------------------------------------------------------
+
+NAME = '# a name\r\nNAME = "Müller"\r\n'
+IN_UTF_16 = "n1: lab/names.py: this file is in UTF-16, which Python cannot run. Save it as UTF-8"
+ENCODED = {
+    "UTF-16 LE with a mark": (f"\ufeff{NAME}".encode("utf-16-le"), IN_UTF_16),
+    "UTF-16 BE with a mark": (f"\ufeff{NAME}".encode("utf-16-be"), IN_UTF_16),
+    "UTF-16 LE": (NAME.encode("utf-16-le"), IN_UTF_16),
+    "UTF-16 BE": (NAME.encode("utf-16-be"), IN_UTF_16),
+    "Latin-1": (
+        NAME.encode("latin-1"),
+        "n1: lab/names.py:2: this file is not in UTF-8. Save it as UTF-8",
+    ),
+    "Latin-1 after a syntax error": (
+        "x = = 1\nMüller = 1".encode("latin-1"),
+        "n1: lab/names.py: this file is not in UTF-8. Save it as UTF-8",
+    ),
+    "declared Latin-1": (f"# coding: latin-1\n{NAME}".encode("latin-1"), ""),
+    "UTF-8 with a mark": (NAME.encode("utf-8-sig"), ""),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("host", ["process", "inline"])
+@pytest.mark.parametrize("name", ENCODED)
+def test_file_in_another_encoding_runs_or_is_named(tmp_path: Path, host: str, name: str) -> None:
+    data, message = ENCODED[name]
+    write_root(tmp_path, {FILE: f"{IMPORTS}import lab.names{MESSAGES}{SERVER}"})
+    (tmp_path / "lab/names.py").write_bytes(data)
+    with runner(tmp_path, host) as session:
+        outcome = session.run_once(greet, 1)
+    assert outcome.verdict is (Verdict.FAIL if message else Verdict.PASS)
+    assert outcome.seen.partition("\n")[0] == message

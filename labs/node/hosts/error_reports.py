@@ -15,6 +15,7 @@ from types import FrameType
 from typing import Any
 
 from labs.node.errors import UsageError
+from labs.node.hosts.load import is_lab_package
 
 LIBRARY_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep
 STDLIB_DIR = os.path.dirname(os.__file__) + os.sep
@@ -146,6 +147,9 @@ def _labs_import_hint(problem: BaseException) -> str:
 
 def _import_hint(problem: ModuleNotFoundError, roots: Roots) -> str:
     """Suggest a fix for a failed import."""
+    package, _, module = str(problem.name).rpartition(".")
+    if package in sys.modules and is_lab_package(sys.modules[package]):
+        return f"{package}/{module}.py is missing"
     for frame in _program_frames(problem, roots)[-1:]:
         folder = os.path.dirname(frame.filename)
         if os.path.isfile(os.path.join(folder, f"{problem.name}.py")):

@@ -6,6 +6,7 @@ import difflib
 import importlib
 import importlib.util
 import inspect
+import json
 import os
 import sys
 from collections.abc import Callable, Container, Iterable, Mapping
@@ -21,6 +22,8 @@ _FILE_MODULE_PREFIX = "file_"  # for the names of modules that are loaded by pat
 _ORIGIN = "lab"  # in the spec of a lab's package
 _LOAD = "$load"  # marks an option that names a program to call
 _CLASS = "$class"  # marks an option that names a class for the node to instantiate
+_NOT_UTF_8 = "'utf-8' codec can't decode", "Non-UTF-8 code"  # in Python's messages, by version
+_SAVE_AS_UTF_8 = "Save it as UTF-8"
 
 
 def compile_source(source: str | bytes, filename: str, mode: str = "exec") -> CodeType:
@@ -48,15 +51,32 @@ class SourceOnlyLoader(SourceFileLoader):
         """Compile the module's source, without looking for cached bytecode."""
         compiled = {} if self.compiled is None else self.compiled
         if self.path not in compiled:
-            compiled[self.path] = self.source_to_code(self.get_data(self.path), self.path)
+            compiled[self.path] = self._compile(self.get_data(self.path))
         return compiled[self.path]
 
-    def get_data(self, path: str) -> bytes:
-        """Read the source. A null byte raises `SyntaxError`, even before Python 3.11.4."""
-        data = super().get_data(path)
+    def _compile(self, data: bytes) -> CodeType:
+        """Compile the source, or raise `UsageError` if Python rejects it because of its encoding."""
         if b"\0" in data:
-            raise SyntaxError("source code string cannot contain null bytes")
-        return data
+            raise _null_byte_error(data, self.path)
+        try:
+            return self.source_to_code(data, self.path)
+        except (SyntaxError, UnicodeDecodeError) as error:
+            if not any(words in str(error) for words in _NOT_UTF_8):
+                raise
+            number = getattr(error, "lineno", None)
+            place = f"{self.path}:{number}" if number else self.path
+            raise UsageError(f"this file is not in UTF-8. {_SAVE_AS_UTF_8}", place) from None
+
+
+def _null_byte_error(data: bytes, path: str) -> UsageError:
+    """Return the error for a null byte, which is half of every ASCII character in UTF-16."""
+    encoding = json.detect_encoding(data)[:6].upper()
+    if encoding in ("UTF-16", "UTF-32") and data.strip(b"\0"):
+        return UsageError(
+            f"this file is in {encoding}, which Python cannot run. {_SAVE_AS_UTF_8}", path
+        )
+    number = data.count(b"\n", 0, data.index(0)) + 1
+    return UsageError("this line contains a null byte. Delete it", f"{path}:{number}")
 
 
 class ProvidedFinder(FileFinder):
