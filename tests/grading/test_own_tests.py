@@ -295,6 +295,16 @@ def test_import_through_labs_is_named(work: Path, statement: str, effect: str, f
     assert notice.endswith(f"Write `{fixed}`.")
 
 
+def test_deleted_file_is_named_with_the_command_that_restores_it(work: Path) -> None:
+    (work / "labs/raft/log.py").unlink()
+    shutil.rmtree(work / "labs/kv")
+    raft, kv = find_notices(work / "labs", ["raft", "kv", "lock"])  # `lock` was not handed out
+    assert raft == "raft/log.py is missing. To get its stub back, run `autograder update`."
+    assert kv.startswith("kv/server.py and 1 more of the lab's files are missing.")
+    (work / "labs/manifest.json").unlink()  # as in a submission
+    assert find_notices(work / "labs", ["raft"]) == []
+
+
 def test_comparison_in_place_of_an_assignment_is_named(work: Path) -> None:
     prepend(work / "labs/raft/raft.py", 'both = (\n    role == "leader"\n)\nrole == "leader"')
     (notice,) = find_notices(work / "labs", ["raft"])
