@@ -30,6 +30,7 @@ worker.js      loads Python; unpack.js unpacks its archives
 bytecode.py    caches the course's compiled code, which bytecode.js keeps between visits
 runner.py      runs cells, games and tests
 testing.py     runs the suites on the inline host and reports their results
+edits.py       describes what the reader has changed since a failed test's baseline
 analysis.py    finds completions, signatures and syntax errors, in that second worker
 
 `runtime/` holds Pyodide, the packages that the suites import, and CodeMirror, with their licenses and

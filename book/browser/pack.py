@@ -114,8 +114,8 @@ def files(project: Path) -> Iterator[Path]:
         yield project / name
     for name in ("__init__.py", "import_graph.py"):
         yield project / "book/tooling" / name
-    for name in ("__init__.py", "analysis.py", "bytecode.py", "runner.py", "testing.py"):
-        yield project / "book/browser" / name
+    for name in ("__init__", "analysis", "bytecode", "edits", "runner", "testing"):
+        yield project / f"book/browser/{name}.py"
     yield from sorted((project / "book/recordings").glob("*.jsonl"))
     for part in PARTS:
         for path in sources(project / part):

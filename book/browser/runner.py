@@ -62,7 +62,7 @@ def initialize(lazy_packages: set[str], fetch: Callable[[str], None]) -> None:
 def run_tests(request: str, files: Mapping[str, str], send: Send) -> None:
     """Run tests on the reader's files. `request` is a `testing.Request` as JSON."""
     _write_solutions(files)
-    testing.run_tests(request, SOLUTIONS, send)
+    testing.run_tests(request, files, SOLUTIONS, send)
 
 
 def run_exploration(

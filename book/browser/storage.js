@@ -4,6 +4,7 @@ import { getItem, keysUnder, placesUnder, setItem } from "./edition.js";
 const FILES = "course/"; // readers have code under this prefix, so it must never change
 const RECORDS = "course-records/";
 export const RESULTS = "results/", VERSIONS = "versions/"; // prefixes of the records that a full storage drops
+export const BASELINES = `${RESULTS}baselines/`; // below RESULTS, so that the pages of earlier releases can drop them too
 const fallback = new Map(); // for browsers that deny access to localStorage or have no room left
 const listeners = [];
 
@@ -33,11 +34,12 @@ function storedKeys(prefix, list = keysUnder) {
   }
 }
 
-// Return the keys that may be dropped to make room for `key`: results, which can be recomputed, and then,
-// unless `key` is a result itself, earlier versions from the oldest on. All editions share the room.
+// Return the keys that may be dropped to make room for `key`: baselines, then results, which can be recomputed,
+// and then earlier versions from the oldest on. A record never displaces a later kind. All editions share the room.
 function expendableKeys(key) {
-  const startingWith = (prefix) => storedKeys(RECORDS + prefix, placesUnder);
-  return [...startingWith(RESULTS), ...(key.startsWith(RECORDS + RESULTS) ? [] : startingWith(VERSIONS))];
+  const prefixes = [BASELINES, RESULTS, VERSIONS].map((prefix) => RECORDS + prefix);
+  const own = prefixes.findIndex((prefix) => key.startsWith(prefix));
+  return new Set(prefixes.slice(0, own < 0 ? undefined : own + 1).flatMap((prefix) => storedKeys(prefix, placesUnder)));
 }
 
 // Drop expendable records until `text` fits. If it never does, put them back.

@@ -5,11 +5,9 @@ from __future__ import annotations
 import bdb
 import builtins
 import re
-import shlex
 import tempfile
 from collections.abc import Callable
 from contextlib import closing
-from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -19,7 +17,7 @@ import pytest
 from autograder.base.catalog import GIVEN, NO_CAP, REPOSITORY
 from autograder.base.failure import INVARIANTS, case_prefix
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
-from autograder.base.verdict import NEEDS_PROCESSES, Function, TestVerdict
+from autograder.base.verdict import NEEDS_PROCESSES, Function, TestVerdict, Verdict
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import parse_plan
@@ -35,6 +33,7 @@ from autograder.grading.advice import advice_of
 from autograder.grading.node_states import NOT_RECORDED
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
+from autograder.grading.progress.changes import Files
 from autograder.grading.tests import sum_up
 from autograder.report.code_text import excerpt_of
 from autograder.report.diagram_files import figures_in
@@ -42,6 +41,7 @@ from autograder.report.failure_text import split_fields
 from autograder.report.render.html import document
 from autograder.report.rule_status import cited_rule, describe_findings
 from autograder.report.summary import preference, problem_title
+from book.browser.edits import Baselines, Edit
 from labs.node.hosts.virtual_loop import forbidden
 
 Send = Callable[[str, str], None]
@@ -74,12 +74,14 @@ class Request(msgspec.Struct):
     log: bool = False  # whether to send the log of one test and seed, instead of results
     plan: str = ""  # for the log of a minimized run
     source: bool = False  # whether to send the source of one test, instead of results
+    baselines: Baselines = msgspec.field(default_factory=Baselines)
 
 
-def run_tests(request_json: str, solutions: Path, send: Send) -> None:
+def run_tests(request_json: str, files: Files, solutions: Path, send: Send) -> None:
     """Send the number of tests as "planned", then "started" and "result" for each test.
 
-    A test that fails with an infinite loop ends the run, because the others would take seconds each.
+    `files` has the texts in `solutions`. A test that fails with an infinite loop ends the run, because
+    the others would take seconds each.
     """
     request = msgspec.json.decode(request_json, type=Request)
     seed = None if request.seed is None else int(request.seed)
@@ -95,7 +97,7 @@ def run_tests(request_json: str, solutions: Path, send: Send) -> None:
             str(solutions), request.lab, request.part, figures, "labs", 1, request.names, seed,
             output=True,
         )  # fmt: skip
-        reporter = _Reporter(request, Path(figures), send)
+        reporter = _Reporter(request, files, Path(figures), send)
         runner.run(checks, reporter, plugins=[reporter])
 
 
@@ -160,8 +162,9 @@ def _printed(output: str, shown: str) -> str:
 class _Reporter:
     """A `runner.Writer` that forwards events to the page, and the pytest plugin of the run."""
 
-    def __init__(self, request: Request, figures: Path, send: Send) -> None:
+    def __init__(self, request: Request, files: Files, figures: Path, send: Send) -> None:
         self._lab, self._names = request.lab, request.names
+        self._baselines, self._files = request.baselines, files
         self._figures = figures
         self._send = send
         self._remaining = 0  # planned tests without a result
@@ -234,6 +237,7 @@ class _Reporter:
             "observed": fields.get("observed", ""),
             "rule": verdict.citation or verdict.rule,
             "problem": self._describe_problem(verdict, fields),
+            "edit": self._describe_edit(verdict),
             "details": fields.get("details", ""),
             "breaks": sum_up(self._lab, [verdict], []).broken_guarantees,
             "cap": self._cap if self._cap < NO_CAP else None,
@@ -242,11 +246,17 @@ class _Reporter:
             "notice": DIFFERS if verdict.state == DIFFERS else "",
             "seed": str(verdict.seed),
             "minimized": bool(verdict.smaller),
-            "plan": dict(pairwise(shlex.split(verdict.command))).get("--plan", ""),
+            "plan": verdict.plan,
             "output": _printed(output, "\n".join([observed, *self._advice])),
             "drawn": figure is not None,
             "diagram": figure and document(verdict.name, figure, _DIAGRAM_ONLY),
         }
+
+    def _describe_edit(self, verdict: TestVerdict) -> Edit | None:
+        if verdict.verdict is not Verdict.FAIL:
+            return None
+        is_at_stub = bool(verdict.failure and verdict.failure.stub)
+        return self._baselines.edit_since(verdict.name, self._files, is_at_stub)
 
     def _describe_problem(
         self, verdict: TestVerdict, fields: dict[str, str]

@@ -110,7 +110,7 @@ WORKSPACE = """
 import pathlib, sys
 from book.browser.testing import run_tests
 sent = []
-run_tests(sys.argv[1], pathlib.Path(sys.argv[2]), lambda *message: sent.append(message))
+run_tests(sys.argv[1], {}, pathlib.Path(sys.argv[2]), lambda *message: sent.append(message))
 print(*(text for kind, text in sent if kind == "result"), sep="\\n")
 """
 

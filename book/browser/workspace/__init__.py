@@ -22,6 +22,7 @@ banner.js      announces a finished step or lab
 play.js        the Play tab, which hosts the stage (stage.js) of `autograder.play`
 replays.js     asks Python about the game; stored_game.js keeps it, and saved_test.js shows its test
 results.js     saves each test's latest result
+baselines.js   keeps copies of the files that passed, with which a failure is compared
 layout.js      resizes the columns, switches between the tabs, and sets the theme
 versions.js    keeps and restores earlier versions of a file
 transfer.js    exports and imports; uploads.js and progress_file.js read the files to import
@@ -40,7 +41,7 @@ course reaches the others months later. The steps are those of `autograder/base/
   first unfinished one. After a reload, the cursor returns to its place instead. The page never selects
   code, and opening a step does not focus the editor, so a stray key changes nothing.
 - Its cells with the tag `demo` get a button, and one with the tag `play` becomes a button that opens
-  the Play tab. Other cells are left out.
+  the Play tab. Other cells are left out, and so are the terminal's commands.
 
 The sections "Finish the lab", "After you pass" and "What comes next" are the ending. It follows the steps
 in the checklist, and has all their tests.
@@ -55,10 +56,17 @@ import. A test on the reader's own layers also covers those. A pass whose stamp 
 stays in the counts as old, but earns no tick until it is rerun or the edit is undone. When the last
 unsolved test passes, the old passes are rerun. The editor's marks also need a matching stamp.
 
+A failed test's baseline is the version of the files with which it last passed on all seeds or, if it never
+has, the version that first finished the nearest earlier step. The field "Changed" names the functions
+that differ from the baseline, except in a failure at a stub. If the test itself passed with other files,
+its failure is listed first and begins with the diff. Python compares the files (`../edits.py`), with the
+code that the terminal uses. A workspace keeps all its baselines in one record, which has each distinct
+text once. They are not exported, and a damaged one is ignored.
+
 Every edit is saved in `localStorage`, and other tabs follow it. Up to 30 earlier versions of each file
 are kept: the oldest, the latest ten, and others spread over the time between. When the storage is full,
-saved results are dropped first and then the oldest versions. If the file still does not fit, the page
-warns and keeps it in memory for export.
+baselines are dropped first, then saved results, and then the oldest versions. If the file still does not
+fit, the page warns and keeps it in memory for export.
 
 An export has the changed files of all labs as `labs/LAB/FILE`, and the passes with their stamps. It omits
 unchanged stubs, which could overwrite work on the reader's computer. An import takes up to 200 files of

@@ -13,6 +13,8 @@ import { revealHint, revealRule, stepForRule } from "./steps.js";
 // Matches `kv/server.py:12`, and `kv/server.py", line 12` in a traceback.
 const LOCATION = /(?<![\w/])([\w/]+\.py)(?::|"?, line )(\d+)/g;
 const LONGEST_FIELD = 240; // characters; longer faults or steps are folded, to leave room for the diagram
+const DIFF_LINES = 7; // the rest of a longer diff is folded
+const DIFF_CLASSES = { "+": "added", "-": "removed", " ": "unchanged" };
 const pane = byId("details"), buttons = byId("actions");
 const actionLink = (label, action) => Object.assign(button(label, action), { className: "link" });
 
@@ -43,6 +45,15 @@ function fold(title, ...parts) {
     if (box.open) box.scrollIntoView({ block: "nearest" });
   });
   return parts.some(Boolean) ? box : "";
+}
+
+// Return the edit that has broken a test, if it passed before. Each changed place opens the editor at its line.
+function breakingEdit({ edit }) {
+  if (!Array.isArray(edit?.diff) || !edit.diff.length) return "";
+  const rows = edit.diff.map(String).map((line) => (DIFF_CLASSES[line[0]] ? element("div", DIFF_CLASSES[line[0]], line) : element("div", "", ...withLinks(line))));
+  const rest = rows.length > DIFF_LINES + 1 ? rows.splice(DIFF_LINES) : [];
+  const title = element("p", "", element("b", "", "This test passed before this edit:"));
+  return element("div", "edit", title, element("div", "diff", ...rows), fold("The rest of the edit", rest.length && element("div", "diff", ...rest)));
 }
 
 function setFullWindow(box, isFull) {
@@ -85,7 +96,7 @@ function describeFailure(name, result, step) {
   const help = element("span", "help", ...helpLinks(name, result, step));
   if (stub) {
     const location = stubPlace ?? observed.match(LOCATION)?.[0]; // a saved result may be older than that field
-    return [element("p", "observed", ...withLinks(`Write ${stub}${location ? ` (${location})` : ""}.`)), help, element("div", "folds", printed(result))];
+    return [breakingEdit(result), element("p", "observed", ...withLinks(`Write ${stub}${location ? ` (${location})` : ""}.`)), help, element("div", "folds", printed(result))];
   }
   const causes = Object.entries({ Faults: faults, Steps: steps }).filter(([, text]) => text), isLong = ([, text]) => text.length > LONGEST_FIELD;
   const points = optional ? "optional" : result.verdict === "FAIL" && !result.hasOneSeed && `${result.points} of ${count(result.max_points, "point")}`;
@@ -99,6 +110,7 @@ function describeFailure(name, result, step) {
     !result.notice && result.state && field("State", block(result.state)),
   );
   return [
+    breakingEdit(result),
     task && field("Failed task", element("p", "observed", ...withLinks(task.split("\n")[0]))),
     task && frames(task.split("\n").slice(1)),
     field("Observed", element("p", "observed", ...observed.split(/(?<=\n)/).map((line) => element("span", "", ...withLinks(line))))),
@@ -107,6 +119,7 @@ function describeFailure(name, result, step) {
     expected ? field("Expected", element("p", "", ...withCode(expected), " ", help)) : help,
     ...causes.filter((each) => !isLong(each)).map(([label, text]) => sentence(label, text.replaceAll("\n", "; "))),
     !functions.length && sentence("At fault", atFault),
+    result.edit?.changed && field("Changed", element("p", "", result.edit.changed)),
     result.notice && note(result.notice),
     result.diagram && !code && !result.state && !result.ranAlone && note("To see the lines that ran, run only this test."),
     result.diagram ? diagram(result) : result.drawn && note("Repeat the seed to see the diagram again."),

@@ -20,6 +20,7 @@ import { count, lab } from "./lab.js";
  * @property {unknown} code The stamp.
  * @property {string} [observed]
  * @property {Problem} [problem]
+ * @property {{ diff: string[] } | null} [edit] The `Edit` of `edits.py`.
  * @property {string[]} [breaks]
  * @property {number | null} [cap] The highest percentage of the lab's points that a program gets if it `breaks` a guarantee.
  * @property {Record<string, string>} [findings]
@@ -42,11 +43,13 @@ function titleOf({ problem, verdict }) {
 
 /**
  * Group failures as `autograder.report.summary.group_failures` does. They come from several runs, so old ones go last.
+ * A test that an edit has broken goes first.
  * @param {Result[]} failures
  */
 export function groupFailures(failures) {
   const isCurrent = stampChecker(lab);
-  const key = (/** @type {Result} */ { code, problem }) => [Number(!isCurrent(code)), ...(problem?.preference ?? UNRECORDED), Number(!problem?.code)];
+  const key = (/** @type {Result} */ { code, edit, problem }) =>
+    [Number(!isCurrent(code)), Number(!edit?.diff?.length), ...(problem?.preference ?? UNRECORDED), Number(!problem?.code)];
   const sorted = [...failures].sort((a, b) => compare(key(a), key(b)));
   return [...new Set(sorted.map(titleOf))].map((title) => sorted.filter((each) => titleOf(each) === title));
 }

@@ -43,7 +43,8 @@ class Step(msgspec.Struct):
     text: str  # HTML, with an empty `<div class="check">` for each check
     hints: str  # HTML
     aliases: Sequence[str] = ()  # the section's other anchors, such as those of earlier releases
-    tests: Sequence[str] = ()  # this, `files` and `stubs` come from the lab's list of steps
+    name: str = ""  # this, `tests`, `files` and `stubs` come from the lab's list of steps
+    tests: Sequence[str] = ()
     checks: Sequence[Check] = ()
     page_files: Sequence[str] = ()  # the stubs that the page shows
     files: Sequence[str] = ()
@@ -75,6 +76,7 @@ def steps_of(name: str, page: BeautifulSoup) -> Iterator[Step]:
             aliases=[
                 str(each["id"]) for each in section.find_all("span", id=True, recursive=False)
             ],
+            name=listed.name,
             tests=listed.tests,
             checks=_checks(section),
             page_files=page_files,
@@ -154,7 +156,8 @@ def _text(page: str, lessons: list[Tag], sections: list[Tag]) -> Tag:
         cell.replace_with(link)
         link.wrap(soup.new_tag("p"))
     for unused in text.select(
-        ".lab-check, .lab-file, .lab-file + *, .cell-needs, .lab-explore, .cell, .step-file"
+        ".lab-check, .lab-file, .lab-file + *, .cell-needs, .lab-explore, .cell, .step-file, "
+        ".terminal-commands"
     ):
         unused.extract()
     for dropdown in text.select("details.sd-dropdown"):

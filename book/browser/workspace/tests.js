@@ -7,6 +7,7 @@ import { stampChecker } from "../stamps.js";
 import { onChange } from "../storage.js";
 import { addAdvice, clearAdvice, showAdvice } from "./advice.js";
 import { testsToConfirm, updateBanner } from "./banner.js";
+import { Baselines, hasNewerBaseline } from "./baselines.js";
 import { showDetails } from "./details.js";
 import { addedFiles, markFunctions, remainingStubs, revealFunction } from "./files.js";
 import { byId, count, isOptional, lab, required, runnable } from "./lab.js";
@@ -125,6 +126,7 @@ async function runBatch(names, seed, status, verdicts) {
   const stampOf = stampTests(), messages = [];
   for (const file of [...lab.files, ...addedFiles()]) keepVersion(file, textOf(file), "tested");
   waiting = new Set([names.filter((name) => rows.has(name)), names].flatMap((each) => failuresFirst(each, progressOf(lab))));
+  const baselines = new Baselines([...waiting], stampOf);
   let hasFailure = false;
   isStudying = false;
   const addResult = (result) => {
@@ -132,7 +134,9 @@ async function runBatch(names, seed, status, verdicts) {
     verdicts.set(result.name, isExcused ? "PASS" : result.verdict);
     waiting.delete(result.name);
     running = undefined;
+    if (result.edit && hasNewerBaseline(result.name, result.edit.step)) result.edit = null; // this run has finished a nearer step
     saveResult({ ...result, ranAlone: names.length === 1 }, stampOf(result.name), seed !== null);
+    if (result.verdict === "PASS" && seed === null) baselines.addPass(result.name);
     // Show the first failure as soon as it is known, and then let the reader study it.
     const isFirstFailure = !hasFailure && result.verdict !== "PASS" && (result.attempted || isOptional(step)) && rows.has(result.name);
     hasFailure ||= isFirstFailure;
@@ -141,7 +145,7 @@ async function runBatch(names, seed, status, verdicts) {
   };
   update();
   sortRows();
-  const request = JSON.stringify({ lab: lab.lab, names: [...waiting], seed });
+  const request = JSON.stringify({ lab: lab.lab, names: [...waiting], seed, baselines: baselines.forPython() });
   const ok = await callPython("run_tests", [request, allFiles()], status, (kind, text) => {
     if (kind === "started") running = text;
     else if (kind === "result") addResult(JSON.parse(text));

@@ -11,11 +11,13 @@ import pytest
 from autograder.base.catalog import GIVEN
 from autograder.grading.handout_rules import rules_in
 from book.browser.pack import SITE_DIRECTORY
+from tests.book.browser.workspace.test_files import FILL_STORAGE
 from tests.book.browser.workspace.test_pages import IS_IN_VIEW
 from tests.book.session import PHONE, WIDE
-from tests.book.workspace import PROGRESS_FILE, open_workspace
+from tests.book.workspace import PASSED, PROGRESS_FILE, open_workspace
 
 LOCK = "lock/lock.py"
+BASELINES = "course-records/results/baselines/lock"
 # The messages of book/browser/testing.py. A test passes unless `verdicts` has an entry for it.
 SCRIPTED_WORKER = """
 window.verdicts = {};
@@ -26,6 +28,7 @@ window.Worker = class {
     if (name === "run_game") this.onmessage({ data: { kind: "ended", ok: false } });
     if (name !== "run_tests") return;
     await window.pause;
+    window.baselines = JSON.parse(args[0]).baselines;
     for (const name of JSON.parse(args[0]).names) {
       const result = { name, verdict: verdicts[name] ?? "PASS", attempted: true, seed: "1" };
       Object.assign(result, records[name]);
@@ -167,6 +170,77 @@ def test_a_failed_task_comes_first_and_its_frames_are_links(tab):
     assert links.all_inner_texts() == ["lock/lock.py:3", "lock/lock.py:1"]
     links.last.click()
     assert (tab.cursor_line(), tab.selection()) == ("from . import util", "")
+
+
+def baselines(tab):
+    """Return the step and the text of `LOCK` that the last run sent as each test's baseline."""
+    sent = tab.page.evaluate("baselines")
+    return {
+        test: (sent["steps"][test], sent["texts"][files[LOCK]])
+        for test, files in sent["copies"].items()
+    }
+
+
+def test_a_baseline_is_the_last_pass_or_else_the_first_finish_of_a_step(tab):
+    lab = json.loads(tab.page.locator("#lab").text_content())
+    required = [name for name, test in lab["tests"].items() if not test["optional"]]
+    first, second, third = (max({*step["tests"]} & {*required}) for step in lab["steps"])
+    tab.page.evaluate("localStorage.clear()")
+    for text, failing in (("# 1", [first]), ("# 2", []), ("# 3", []), ("# 4", [first])):
+        tab.edit(LOCK, text)
+        verdicts = dict.fromkeys([*failing, second, third], "FAIL")
+        tab.page.evaluate("(each) => (verdicts = each)", verdicts)
+        tab.run("Run all steps")
+        assert (second in baselines(tab)) == (text > "# 2")
+    expected = {first: ("", "# 3"), second: ("1", "# 2"), third: ("1", "# 2")}
+    assert baselines(tab).items() >= expected.items()
+    texts = json.loads(tab.page.evaluate("(key) => localStorage[key]", BASELINES))["texts"]
+    assert sorted(text for text in texts if len(text) == len("# 1")) == ["# 2", "# 3", "# 4"]
+
+
+def test_damaged_baselines_are_ignored(tab):
+    copies = [None, 1, {LOCK: 9}, {LOCK: "length"}, {LOCK: 0}, {LOCK: 1}]
+    records = [{"texts": [None, "\ud800"], "copies": {"test_nested": each}} for each in copies]
+    for text in ("{", "1", '{"texts": 1, "copies": "x"}', *map(json.dumps, records)):
+        tab.page.evaluate("(item) => localStorage.setItem(...item)", [BASELINES, text])
+        assert tab.run() == PASSED
+        assert baselines(tab) == {}
+
+
+def test_a_full_storage_drops_baselines_first_and_nothing_for_them(tab):
+    def kept():
+        return {k for k in tab.page.evaluate("Object.keys(localStorage)") if k.startswith("course")}
+
+    tab.page.evaluate("localStorage['course-records/results/a'] = 'x'.repeat(1000)")
+    before = kept()
+    tab.page.evaluate(FILL_STORAGE)
+    save = (
+        "async ([module, name, size]) => (await import(module)).saveRecord(name, 'x'.repeat(size))"
+    )
+    module = f"{tab.address}{SITE_DIRECTORY}/storage.js"
+    size = len(tab.page.evaluate("(key) => localStorage[key]", BASELINES))
+    assert not tab.page.evaluate(save, [module, "results/baselines/kv", size + 500])
+    assert kept() == before
+    tab.write(LOCK, "#" * 200)
+    assert tab.text("#saved") == "Saved in this browser"
+    assert before - kept() == {BASELINES}
+
+
+def test_a_broken_test_is_shown_first_with_its_edit(tab):
+    clearest, broken = tab.page.locator("#test-list code").all_text_contents()[1:3]
+    edit = {"step": "", "changed": "since this test passed: <i>"}
+    edit |= {"diff": [f"{LOCK}:1", *(f"+ <b>{n}" for n in range(20))]}
+    records = {
+        clearest: {"verdict": "FAIL", "problem": {"title": "Unsafe", "preference": [0]}},
+        broken: {"verdict": "FAIL", "problem": {"title": "Stall", "preference": [1]}, "edit": edit},
+    }
+    tab.page.evaluate("(each) => (records = each)", records)
+    tab.run()
+    shown = tab.text("#details")
+    assert shown.startswith("This test passed before this edit:")
+    assert ("<i>" in shown, "+ <b>0" in shown, "+ <b>19" in shown) == (True, True, False)
+    tab.page.get_by_text("The rest of the edit").click()
+    assert "+ <b>19" in tab.text("#details")
 
 
 def test_an_edit_during_a_run_earns_nothing_until_it_is_undone(tab):

@@ -57,12 +57,19 @@ def test_from_the_front_page_through_the_first_lab(session, browser, address, tm
     page.get_by_role("textbox", name="unique_ids.py").wait_for()
     tab.select_line()
     page.keyboard.type(UNIQUE_IDS[0])
+    assert tab.run() == FAILED
+    assert "passed" not in tab.text("#details"), "a failure at a stub names no changes"
     page.reload()  # keeps the step and the code
     tab.editor.wait_for()
     assert tab.text("#progress") == "2 of 5 tests passed (2 old)"
     tab.click("unique_ids.py")
     assert "UniqueIds.generate" in tab.cursor_line()
     tab.select_line()
+    page.keyboard.insert_text("return GenerateOk('1')")
+    assert tab.run() == FAILED
+    assert tab.text("#details").startswith("Observed")
+    assert "since step 1 passed: UniqueIds.__init__ and UniqueIds.generate" in tab.text("#details")
+    tab.editor.press("Shift+Home")
     page.keyboard.type(UNIQUE_IDS[1])
     assert tab.run() == PASSED
     assert "You finished the lab." in tab.text("#finished")
@@ -171,6 +178,8 @@ def _failure_is_drawn_and_repeated(tab):
     tab.select("test_lost_reply")
     assert tab.run("Run only this test") == FAILED
     assert not page.locator("#finished").is_visible()
+    assert "raise Maybe" in tab.text("#details .removed")
+    assert f"since this test passed: Clerk.put in {CLERK}" in tab.text("#details")
     observed = tab.text("#details .observed")
     page.set_viewport_size({"width": 1366, "height": 768})
     tab.click("server.py")
@@ -197,7 +206,7 @@ def _failure_fits_a_laptop(tab):
     )
     line = tab.editor.locator(".cm-line").first.evaluate("n => getComputedStyle(n).lineHeight")
     assert page.locator(".cm-scroller:visible").bounding_box()["height"] >= 30 * float(line[:-2])
-    assert tab.text("#details").startswith("Observed")
+    assert tab.text("#details").startswith("This test passed before this edit:")
     assert page.locator("#details").evaluate("pane => pane.scrollHeight <= pane.clientHeight")
     frame = page.wait_for_selector("#details iframe").content_frame()
     frame.wait_for_function(
