@@ -1,6 +1,7 @@
 """A Sphinx extension with the directives that include a lab's handout and design notes in its pages.
 
-`autograder/course/stubs/notebook.py` renders the rules and the notes for the notebooks.
+`autograder/course/stubs/notebook.py` renders the rules and the notes for the notebooks. The extension
+also adds the terminal's commands below the last check of each step.
 """
 
 from __future__ import annotations
@@ -16,10 +17,13 @@ from sphinx.application import Sphinx
 from sphinx.util.docutils import SphinxDirective
 from sphinx.util.typing import OptionSpec
 
+from autograder.base.catalog import LABS
+from autograder.base.steps import STEPS_FILE, steps_of
 from autograder.course.stubs import StubsError
 from autograder.course.stubs.excerpts import design_notes, select_clauses, select_rules, split_rule
 from autograder.course.stubs.guidance import DESIGN_TITLE, NOTES_TITLE
 from autograder.course.stubs.myst import without_references
+from autograder.course.stubs.steps import parse_check, render_commands
 from autograder.grading.handout_rules import FENCE_OR_HEADING, Rule
 from book.tooling.dropdowns import dropdown
 from book.tooling.modes import in_both_modes
@@ -34,6 +38,7 @@ def setup(app: Sphinx) -> dict[str, bool]:
     app.add_directive("handout", Handout)
     app.add_directive("after-you-pass", AfterYouPass)
     app.connect("doctree-read", _fold_table_of_tests, priority=400)  # before cells are marked
+    app.connect("doctree-read", _add_terminal_commands, priority=400)
     return {"parallel_read_safe": True, "parallel_write_safe": True}
 
 
@@ -131,6 +136,27 @@ def _fold_table_of_tests(app: Sphinx, tree: nodes.document) -> None:
             folded[0]["ids"].append("tests-and-points")  # the anchor of a released section
             cell.parent.replace(cell, folded)
             folded.append(cell)
+
+
+def _add_terminal_commands(app: Sphinx, tree: nodes.document) -> None:
+    last_checks: dict[nodes.Element, nodes.Element] = {}  # by section
+    lab = None
+    for cell in tree.findall(nodes.container):
+        is_code = cell.get("nb_element") == "cell_code"
+        if is_code and (check := parse_check(cell.astext())) and any(check[1:]):
+            lab, last_checks[cell.parent] = LABS[check[0]], cell
+    if lab is None:
+        return
+    app.env.note_dependency(str(lab.given_dir / STEPS_FILE))
+    steps = (step for step in steps_of(lab) if step.page == app.env.docname)
+    # If the list of steps is stale, `workspace/steps.py` reports that.
+    for step, (section, cell) in zip(steps, last_checks.items(), strict=False):
+        line = nodes.paragraph(classes=["terminal-commands"])
+        for index, part in enumerate(
+            render_commands(lab, step.name, step.page, step.tests).split("`")
+        ):
+            line += nodes.literal(part, part) if index % 2 else nodes.Text(part)
+        section.insert(section.index(cell) + 1, line)
 
 
 class AfterYouPass(_LabDirective):

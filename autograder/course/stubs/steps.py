@@ -18,6 +18,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from autograder.base.catalog import Lab
+from autograder.base.main_path import WARM_UP, WARM_UP_PAGE
 from autograder.base.steps import Step
 from autograder.cluster.runner.decorators import citations_of
 from autograder.course.stubs.excerpts import select_clauses, select_rules, split_rule
@@ -28,7 +29,7 @@ from autograder.course.stubs.tasks import files_named, paragraphs_in
 from autograder.grading.handout_rules import FENCE_OR_HEADING, Rule, rules_in
 from autograder.grading.notebook.runner import SelectionError, select_tests
 from autograder.grading.progress.unwritten import stubs_in
-from autograder.grading.tests import ListedTest
+from autograder.grading.tests import ListedTest, all_tests
 
 _NUMBER = re.compile(r"\w+ (\d[\w.]*):")  # as in "Step 3A.2: vote"
 _REVIEW_TAG = "review"  # of a check in a step that adds no feature
@@ -42,8 +43,9 @@ RULES_DIRECTIVE = re.compile(
 )
 _INTRODUCTION = """\
 `autograder next {lab}` shows the task of the step that you have reached, and [the handout](README.md) has
-the rules. Each hint gives away more than the one before, so try the step first, and then read one hint
-at a time. A Markdown preview keeps the hints folded.
+the rules. Each hint gives away more than the one before, so try the step first, and then read only as
+many as you need. `autograder next {lab} --hint`, or the key `h` in `--watch`, prints the hints one at a
+time. A Markdown preview keeps them folded.
 
 The commands are for a course directory, which contains `labs/`. Elsewhere, use the notebook's checks."""
 
@@ -279,6 +281,17 @@ def render_help(step: Section) -> Iterator[tuple[str, str]]:
         yield "hints", "\n\n".join(["**Hints**", *place, *step.hints])
 
 
+def render_commands(lab: Lab, step: str, page: str, tests: Collection[str]) -> str:
+    """Return the line with a step's commands, for its page and for the hints file."""
+    only_step = f"`pytest labs/{lab.name} --step {step}`"
+    if not any(test.counts for test in all_tests(lab) if test.name in tests):
+        return f"In a terminal: {only_step}."  # `autograder next` skips an optional step
+    assignment = WARM_UP if page == WARM_UP_PAGE else lab.name
+    return (
+        f"In a terminal: `autograder next {assignment} --watch`, or {only_step} for only this step."
+    )
+
+
 def render_hints_file(lab: Lab, steps: Sequence[Section]) -> str:
     """Return the text of the hints file, for students who work without the notebook."""
 
@@ -287,7 +300,7 @@ def render_hints_file(lab: Lab, steps: Sequence[Section]) -> str:
         yield _INTRODUCTION.format(lab=lab.name)
         for step in steps:
             yield f"## {step.title}"
-            yield f"```sh\npytest labs/{lab.name} --step {step.name}\n```"
+            yield render_commands(lab, step.name, step.page, [test.name for test in step.tests])
             if step.rules:
                 yield "These tests check:"
                 yield "\n".join(f"- {rule.label}" for rule in step.rules)

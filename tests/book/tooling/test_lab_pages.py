@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from autograder.base.catalog import GIVEN
+from autograder.base.catalog import GIVEN, LABS
 from autograder.base.main_path import MAIN_LABS
-from autograder.base.steps import STEPS_FILE
+from autograder.base.steps import STEPS_FILE, steps_of
 from autograder.course.stubs.guidance import APPROACH_TITLES
 from autograder.grading.handout_rules import rules_in
 from tests.book.browser.workspace.test_pages import IS_IN_VIEW, described
@@ -52,6 +52,17 @@ def test_every_page_has_one_switch_and_both_forms_of_each_approach(site, lab):
         hint = next(each for each in approach.find_next_siblings("details") if "Hint:" in each.text)
         assert hint.get_text().split() == ["Hint:", "the", "approach", *approach.text.split()[1:]]
     assert not site.page("workspace-first").select(".mode-switch")
+
+
+def test_each_step_shows_its_commands_once_except_in_the_workspace(site):
+    for lab in LABS.values():
+        for page in {step.page for step in steps_of(lab)}:
+            lines = [each.get_text() for each in site.pages[page].select(".terminal-commands")]
+            names = [re.search(rf"pytest labs/{lab.name} --step (\w[\w.]*\b)", s)[1] for s in lines]
+            assert names == [step.name for step in steps_of(lab) if step.page == page]
+            assignment = "warm-up" if page == "gossip_begin" else lab.name
+            assert f"autograder next {assignment} --watch" in lines[0]
+        assert "In a terminal:" not in str(described(site, lab.name)["steps"])
 
 
 def test_the_mode_moves_the_approach_folds_the_notes_and_selects_the_notebook(tab):
