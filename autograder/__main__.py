@@ -18,7 +18,7 @@ from autograder.cli.lazy_group import SectionedGroup
 SECTIONS = {
     "For students": {
         "start": "autograder.cli.handout:start_command",
-        "next": "autograder.cli.next:next_command",
+        "next": "autograder.cli.next.command:next_command",
         "update": "autograder.cli.update:update_command",
         "labs": "autograder.cli.grade:labs_command",
         "grade": "autograder.cli.grade:grade_command",

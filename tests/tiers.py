@@ -31,6 +31,7 @@ SLOW_PATHS = (
     "cli/test_broken_setup.py",
     "cli/test_grade_class.py",
     "cli/test_next.py",
+    "cli/test_watch.py",
     "cluster/hosts",
     "cluster/runner/test_secret.py",
     "cluster/sandbox",

@@ -88,7 +88,7 @@ def start_command(
     guidance = Manifest().for_course(settings, mode).guidance
     if guidance.approaches or mode:
         click.echo(_OTHER_MODE[guidance.mode] if guidance.approaches else NO_APPROACHES)
-    click.echo(f"To begin: cd {quote_path(folder)}, and run `autograder next`.")
+    click.echo(f"To begin: cd {quote_path(folder)}, and run `autograder next --watch`.")
 
 
 def _write_directory(

@@ -55,6 +55,8 @@ def explains_every_problem(config: pytest.Config) -> bool:
 class DeferredExplanations:
     """A pytest plugin that minimizes and replays failures after the last test."""
 
+    NAME = "autograder-explanations"
+
     def __init__(self) -> None:
         self._reports: dict[str, pytest.TestReport] = {}
         self._verdicts: dict[str, dict[str, TestVerdict]] = {}  # by lab and test

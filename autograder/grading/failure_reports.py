@@ -25,7 +25,7 @@ from autograder.grading.findings import verdict_of
 from autograder.grading.optional_tests import EXPLAINED
 from autograder.grading.options import lab_options
 from autograder.grading.progress.checklist import warm_up_tests
-from autograder.grading.progress.pytest_run import progress_of_session
+from autograder.grading.progress.pytest_run import edit_fields, progress_of_session
 from autograder.grading.tests import list_tests, sum_up, tests_by_module, weighted
 from autograder.report.progress import (
     Progress,
@@ -158,9 +158,9 @@ def _shorten(report: pytest.TestReport) -> None:
         failure.short = short_failure(verdict, terminal_width(), _extra_fields(report))
 
 
-def _shown(results: list[_Result], progress: Progress | None = None) -> pytest.TestReport | None:
+def _shown(results: list[_Result], progress: Progress | None = None) -> _Result | None:
     shown = shown_failure(progress.shown if progress else [each.verdict for each in results])
-    return next((result.report for result in results if result.verdict is shown), None)
+    return next((result for result in results if result.verdict is shown), None)
 
 
 def _describe(terminal: pytest.TerminalReporter, lab: Lab, results: list[_Result]) -> str:
@@ -173,7 +173,9 @@ def _describe(terminal: pytest.TerminalReporter, lab: Lab, results: list[_Result
         steps = progress_lines(progress) if progress else []
         problems = problem_lines(lab.name, progress.shown if progress else tests)
         return wrap("\n".join([total, *steps, *rules, *problems, *advice_lines(advice)]))
-    extra = _extra_fields(shown) if (shown := _shown(results, progress)) else {}
+    extra = {}
+    if shown := _shown(results, progress):
+        extra = _extra_fields(shown.report) | edit_fields(terminal.config, lab, shown.verdict)
     if progress:
         return progress_report(lab.name, total, progress, advice, terminal_width(), extra)
     return short_report(lab.name, total, tests, advice, terminal_width(), extra)

@@ -9,15 +9,16 @@ import os
 from pathlib import Path
 
 from autograder.base.catalog import LABS, Lab
+from autograder.base.steps import STEPS_FILE
 
 _LABS_DIR, _SOLUTIONS_DIR = "labs", "solutions"
 
 
 def lab_at(directory: Path) -> Lab | None:
-    """Return the lab if a directory has its name and at least one of its files."""
+    """Return the lab if a directory has its name and one of its files, or else its list of steps."""
     lab = LABS.get(directory.name)
-    has_files = lab and any(os.path.isfile(directory.parent / file) for file in lab.files)
-    return lab if has_files else None
+    files = (*lab.files, f"{lab.name}/{STEPS_FILE}") if lab else ()
+    return lab if any(os.path.isfile(directory.parent / file) for file in files) else None
 
 
 def has_labs(directory: Path) -> bool:

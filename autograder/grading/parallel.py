@@ -43,7 +43,7 @@ class ForkedWorkers:
         try:
             for number in range(min(self._jobs, len(batches))):
                 self._assign(self._fork(session, number), waiting)
-            while self._workers:
+            while self._workers and not session.shouldstop:
                 ready = wait(list(self._workers))
                 for link in [link for link in self._workers if link in ready]:
                     self._receive(session, link, waiting)

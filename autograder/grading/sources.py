@@ -14,6 +14,7 @@ from autograder.grading.validation import file_problem
 _MAX_FILES = 100  # that are read in each lab's directory
 _IMPORTED = re.compile(r"^[ \t]*(?:from|import) +(?:labs\.)?(\w{1,100})", re.MULTILINE)
 _NOT_LABS = "node", "labs", "autograder"
+_UNPARSABLE = SyntaxError, ValueError, RecursionError, MemoryError
 
 
 def read_source(root: Path, file: str) -> str:
@@ -47,7 +48,21 @@ def is_module(path: Path) -> bool:
 def parse(text: str) -> ast.Module | None:
     """Return the syntax tree of a file's text, or None if it has none. The tests report the reason."""
     try:
-        with warnings.catch_warnings(action="ignore"):
-            return ast.parse(text)
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        return _parse(text)
+    except _UNPARSABLE:
         return None
+
+
+def syntax_error(file: str, text: str) -> str:
+    """Describe a file's syntax error, as in "kv/clerk.py:12: invalid syntax", or return ""."""
+    try:
+        _parse(text)
+    except _UNPARSABLE as error:
+        if isinstance(error, SyntaxError) and error.lineno:
+            return f"{file}:{error.lineno}: {error.msg}"
+    return ""
+
+
+def _parse(text: str) -> ast.Module:
+    with warnings.catch_warnings(action="ignore"):
+        return ast.parse(text)

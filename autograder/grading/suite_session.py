@@ -30,6 +30,28 @@ from autograder.grading.selection import is_course_file, solution_dir_for
 from autograder.suites.seeds import SEEDS
 
 
+class KeptRunner:
+    """A runner that outlives a pytest run, so that the next run need not wait for new zygotes."""
+
+    def __init__(self) -> None:
+        self._runner: Runner | None = None
+
+    def get(self, settings: Settings) -> Runner:
+        """Return the runner, or a new one if it has other settings."""
+        if self._runner is None or self._runner.settings != settings:
+            self.close()
+            self._runner = Runner(settings)
+        return self._runner
+
+    def close(self) -> None:
+        """Stop the runner's nodes, and remove its temporary files."""
+        if self._runner is not None:
+            self._runner.close()
+
+
+KEPT_RUNNER = pytest.StashKey[KeptRunner]()
+
+
 class SuiteSession:
     """The settings, seeds and runner that all cluster tests of one pytest run share.
 
@@ -69,7 +91,9 @@ class SuiteSession:
         self.display_name: str | None = option.display_name
         self.secret = course_secret()
         self.plan = plan_option(option)
-        self.runner = Runner(self.settings, worker_cpu(config))
+        kept = config.stash.get(KEPT_RUNNER, None)
+        self._owns_runner = kept is None
+        self.runner = kept.get(self.settings) if kept else Runner(self.settings, worker_cpu(config))
         self.shrinker = Shrinker(self.runner, option.minimize)
         # The runs of each test that passed without its fallback, by the node ID of the optional
         # test that would repeat them.
@@ -78,7 +102,8 @@ class SuiteSession:
     def close(self) -> None:
         """Stop the nodes, and remove the temporary files."""
         with self._cleanup:
-            self.runner.close()
+            if self._owns_runner:
+                self.runner.close()
 
     def unless_sources_lost(self, outcomes: list[Outcome]) -> list[Outcome]:
         """Return a test's outcomes, but no failure if a source file has vanished since the first test."""

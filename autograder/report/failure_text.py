@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from pathlib import Path
 
 from autograder.base.failure import Failure, Kind, Parts
@@ -18,7 +19,7 @@ _STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat
 _OBSERVED_ROWS, _OBSERVED_WIDTH = 10, 64  # the room for "observed" on a screen of 80 by 40
 _MAX_ASSIGNMENT = 160  # characters
 _EVENTS = "task", "observed", "traceback", "assigned", "warning", "faults", "steps"
-_SHOWN = *_EVENTS, "expected", "handout", "at fault", "code", "test", "repeat"
+_SHOWN = "edit", *_EVENTS, "expected", "handout", "at fault", "changed", "code", "test", "repeat"
 
 
 def format_failure(verdict: TestVerdict, picture: Path | None) -> str:
@@ -74,6 +75,12 @@ def split_fields(verdict: TestVerdict, lab: str = "") -> tuple[dict[str, str], d
     if shown.get("warning", "") in shown.get("observed", ""):
         shown.pop("warning", None)
     return shown, folded
+
+
+def with_extra(shown: Mapping[str, str], extra: Mapping[str, str] | None) -> dict[str, str]:
+    """Add fields that a verdict lacks to the shown ones, each in its place. An empty text removes one."""
+    fields = {**dict.fromkeys(_SHOWN, ""), **shown, **(extra or {})}
+    return {label: text for label, text in fields.items() if text}
 
 
 def stack_fields(

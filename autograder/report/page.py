@@ -222,7 +222,7 @@ def render_fields(
 
 def _render_field(label: str, text: str) -> str:
     match label:
-        case "traceback":
+        case "traceback" | "edit":
             return f"<pre>{escaped(text)}</pre>"
         case "observed" | "task":
             first, _, rest = escaped(text).partition("\n")

@@ -23,6 +23,7 @@ from autograder.report.short_report import (
 from autograder.report.summary import (
     cause_suffix,
     describe_points,
+    is_stub,
     undecided_suffix,
 )
 from autograder.report.wrapping import wrap
@@ -49,6 +50,8 @@ class Progress:
         index: The position of the unfinished step among them.
         tests: The verdicts of that step's required tests.
         stubs: The line of each of its stubs that remains, by a name as in `Step.stubs`.
+        errors: The syntax errors in the lab's files that those tests did not reach.
+        first: The test to show, if that is not the clearest failure.
     """
 
     name: str
@@ -57,6 +60,8 @@ class Progress:
     stage: Stage
     tests: list[TestVerdict]
     stubs: Mapping[str, int]
+    errors: Sequence[str] = ()
+    first: str = ""
 
     @property
     def step(self) -> Step:
@@ -92,11 +97,21 @@ def progress_lines(progress: Progress, in_terminal: bool = True) -> list[str]:
     else:
         command = f" `autograder next {progress.name}` shows its task."
         lines.append(f"Next: {label}.{command if in_terminal else ''}")
-    if progress.stage is Stage.UNWRITTEN and (stubs := list_stubs(progress)):
-        lines.append(f"Not written yet: {stubs}")
+    lines += unfinished_lines(progress)
     if later := steps[index + 1 :]:
         lines.append(f"Later: {name_steps(later)}, whose failures are not shown yet.")
     return [*lines, IF_WRITTEN] if progress.stage is Stage.UNKNOWN else lines
+
+
+def unfinished_lines(progress: Progress) -> list[str]:
+    """Return the lines with the syntax errors and the stubs, which a failure might not mention."""
+    stubs = list_stubs(progress)
+    return [*error_lines(progress), *([f"Not written yet: {stubs}"] if stubs else [])]
+
+
+def error_lines(progress: Progress) -> list[str]:
+    """Return a line for each syntax error that the step's tests did not reach."""
+    return [f"Syntax error: {line(error, MAX_SENTENCE)}" for error in progress.errors]
 
 
 def list_stubs(progress: Progress) -> str:
@@ -136,12 +151,15 @@ def step_report(
 ) -> str:
     """Format as much of the unfinished step's failure as its stage justifies, between two texts."""
     if progress.stage is Stage.WRITTEN:
-        return short_report(lab, heading, progress.tests, advice, width, extra, rows, closing)
+        tests = [test for test in progress.tests if not is_stub(test)]  # the heading has the stubs
+        return short_report(
+            lab, heading, tests, advice, width, extra, rows, closing, progress.first
+        )
     head, tail = wrap(heading, width), wrap("\n".join([*advice_lines(advice), closing]), width)
-    if (test := shown_failure(progress.shown)) is None:
+    if (test := shown_failure(progress.shown, progress.first)) is None:
         return f"{head}\n{tail}"
     room = rows - count_rows(f"{head}\n\n{tail}", width)
-    return f"{head}\n{unblamed_failure(test, width, room)}\n\n{tail}"
+    return f"{head}\n{unblamed_failure(test, width, room, extra)}\n\n{tail}"
 
 
 def describe_own_layers(lab: str, tests: Iterable[TestVerdict]) -> str:

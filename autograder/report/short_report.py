@@ -9,7 +9,7 @@ from autograder.base.sanitize import line
 from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.failure_parts import parts_of
 from autograder.report.code_text import excerpt_of, fit_excerpt
-from autograder.report.failure_text import split_fields, stack_fields
+from autograder.report.failure_text import split_fields, stack_fields, with_extra
 from autograder.report.summary import (
     ONLY_STUBS,
     group_failures,
@@ -33,9 +33,9 @@ _SLACK = 2  # columns that a cut line leaves free, because some programs count "
 _MORE = "Add -v for every test and failure, with the nodes' state."
 
 
-def shown_failure(tests: list[TestVerdict]) -> TestVerdict | None:
+def shown_failure(tests: list[TestVerdict], first: str = "") -> TestVerdict | None:
     """Return the failure that the report explains. A stub needs no explanation."""
-    groups = group_failures(tests)
+    groups = group_failures(tests, first)
     return groups[0][0] if groups and not is_stub(groups[0][0]) else None
 
 
@@ -48,6 +48,7 @@ def short_report(
     extra: Mapping[str, str] | None = None,
     rows: int = ROWS,
     closing: str = _MORE,
+    first: str = "",
 ) -> str:
     """Format a lab's results. Only the student's printed lines, which come first, may exceed `rows`.
 
@@ -57,19 +58,20 @@ def short_report(
         tests: Its verdicts.
         advice: Warnings about lines of the student's code.
         width: The terminal's width.
-        extra: More fields for the shown failure, such as the path of its diagram.
+        extra: More fields for the shown failure, such as the path of its diagram. An empty one is omitted.
         rows: The height to fit.
         closing: The last lines of a report with a failure.
+        first: The test to show if it has failed, instead of the clearest failure.
     """
-    test, advice = shown_failure(tests), [*advice]
-    others = problem_lines(lab, tests, skip=test is not None)
+    test, advice = shown_failure(tests, first), [*advice]
+    others = problem_lines(lab, tests, skip=test is not None, first=first)
     if test is None:
         total = total.replace(ONLY_STUBS, "")  # the next line names them
         return wrap("\n".join([total, *_first(others, _MAX_OTHERS), *advice_lines(advice)]), width)
-    fields = split_fields(test, lab)[0] | dict(extra or {})
+    fields = with_extra(split_fields(test, lab)[0], extra)
     remarks = advice_lines(text for text in advice if text not in "".join(fields.values()))
     others = [line(text, min(width, 2 * _COLUMNS) - _SLACK) for text in others]
-    head = wrap(f"{total}\n{list_problems(lab, tests)[0][0]}", width)
+    head = wrap(f"{total}\n{list_problems(lab, tests, first)[0][0]}", width)
 
     def tail(limit: int) -> str:
         return wrap("\n".join([*_first(others, limit), *remarks[:limit], closing]), width)
@@ -100,13 +102,15 @@ def short_failure(
     test: TestVerdict, width: int = _COLUMNS, extra: Mapping[str, str] | None = None
 ) -> str:
     """Format one failure for a screen, and leave a few rows for its headings."""
-    fields = split_fields(test)[0] | dict(extra or {})
+    fields = with_extra(split_fields(test)[0], extra)
     return _printed_output(test, []) + _fit_fields(test, fields, ROWS - 4, width)
 
 
-def unblamed_failure(test: TestVerdict, width: int, rows: int) -> str:
+def unblamed_failure(
+    test: TestVerdict, width: int, rows: int, extra: Mapping[str, str] | None
+) -> str:
     """Format a failure that missing code may explain, without the rule and the node at fault."""
-    fields = {label: text for label, text in split_fields(test)[0].items() if label not in _BLAME}
+    fields = with_extra(split_fields(test)[0], {**(extra or {}), **dict.fromkeys(_BLAME, "")})
     return _fit_fields(test, fields, rows, width)
 
 

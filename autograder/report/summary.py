@@ -55,11 +55,11 @@ def confinement(level: str) -> str:
     return f"confined by {SANDBOX_LEVELS[level].what}" if level in SANDBOX_LEVELS else ""
 
 
-def group_failures(tests: list[TestVerdict]) -> list[list[TestVerdict]]:
+def group_failures(tests: list[TestVerdict], first: str = "") -> list[list[TestVerdict]]:
     """Group the tests that did not pass by their problem, with the clearest problem first.
 
     Each group starts with its clearest failure, according to `preference`. Equally clear groups keep
-    the order of `tests`.
+    the order of `tests`. If the test named `first` has failed, it counts as the clearest.
 
     Tests that this system cannot run are omitted; see `describe_unavailable`. So are optional tests
     that were not attempted; see `describe_optional`.
@@ -67,9 +67,13 @@ def group_failures(tests: list[TestVerdict]) -> list[list[TestVerdict]]:
     groups: dict[object, list[TestVerdict]] = {}
     for test in filter(has_failure, tests):
         groups.setdefault(problem_of(test), []).append(test)
+
+    def rank(test: TestVerdict) -> tuple[int, ...]:
+        return test.name != first, *preference(test)
+
     for group in groups.values():
-        group.insert(0, group.pop(group.index(min(group, key=preference))))
-    return sorted(groups.values(), key=lambda group: preference(group[0]))
+        group.insert(0, group.pop(group.index(min(group, key=rank))))
+    return sorted(groups.values(), key=lambda group: rank(group[0]))
 
 
 def problem_of(test: TestVerdict) -> object:
@@ -120,15 +124,17 @@ def problem_title(lab: str, test: TestVerdict) -> str:
     return _TITLES[failure.kind]
 
 
-def list_problems(lab: str, tests: list[TestVerdict]) -> list[tuple[str, list[TestVerdict]]]:
+def list_problems(
+    lab: str, tests: list[TestVerdict], first: str = ""
+) -> list[tuple[str, list[TestVerdict]]]:
     """Return the groups of `group_failures`, each after its heading."""
-    groups, titled = group_failures(tests), []
-    for number, group in enumerate(groups, 1):
-        first = group[0]
-        title = problem_title(lab, first) + ("" if first.counts else " (optional)")
+    titled = []
+    for number, group in enumerate(group_failures(tests, first), 1):
+        test = group[0]
+        title = problem_title(lab, test) + ("" if test.counts else " (optional)")
         title += _size_suffix(group)
-        label = "Undecided" if first.verdict is Verdict.UNKNOWN else f"Problem {number}"
-        titled.append((title if is_stub(first) else f"{label}: {title}", group))
+        label = "Undecided" if test.verdict is Verdict.UNKNOWN else f"Problem {number}"
+        titled.append((title if is_stub(test) else f"{label}: {title}", group))
     return titled
 
 
@@ -136,10 +142,10 @@ def _size_suffix(group: list[TestVerdict]) -> str:
     return f", in {counted(len(group), 'test')}" if group[0].failure else ""
 
 
-def problem_lines(lab: str, tests: list[TestVerdict], skip: int = 0) -> list[str]:
+def problem_lines(lab: str, tests: list[TestVerdict], skip: int = 0, first: str = "") -> list[str]:
     """Return a line for each problem after the first `skip`. All unfinished stubs share one line."""
     lines, stubs = [], []
-    for heading, group in list_problems(lab, tests)[skip:]:
+    for heading, group in list_problems(lab, tests, first)[skip:]:
         test = group[0]
         if test.failure and test.failure.stub:
             place = stub_place(test.evidence, test.failure)

@@ -101,7 +101,7 @@ def highlight_report(text: Text) -> Text:
         r"(?m)^(Problem 1:.*|Problem \d+:|Failing:.*)|(?<=; )breaks .*", "bold red"
     )
     text.highlight_regex(
-        r"(?m)^(Advice|Undecided|Not written yet|Also broken|Warning):", "bold yellow"
+        r"(?m)^(Advice|Undecided|Not written yet|Also broken|Warning|Syntax error):", "bold yellow"
     )
     text.highlight_regex(r"(?m)^(Finished( earlier)?:|All \d+ tests passed).*", "green")
     text.highlight_regex(r"(?m)^Next:.*", "bold")

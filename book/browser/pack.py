@@ -43,6 +43,7 @@ UNUSED_FILES = (
     "maelstrom/options.py", "maelstrom/overload.py", "maelstrom/results.py", "maelstrom/standalone.py",
     # These start processes, or run in a node's own process.
     "grading/parallel.py", "scenarios/sigkill.py", "hosts/standalone_processes.py", "hosts/pickling.py",
+    "progress/tester.py", "progress/tester_process.py", "progress/walk.py", "progress/standing.py",
     "hosts/child_main.py", "hosts/landlock_compat.py", "hosts/real_time_process.py", "hosts/torn_writes.py",
 )  # fmt: skip
 ZIP_TIMESTAMP = (2000, 1, 1, 0, 0, 0)  # fixed, so that archives are reproducible

@@ -17,6 +17,9 @@ from tests.tiers import sampled
 from tests.warm import run_pytest
 
 FIXED_TIMEOUT = "uniform(*ELECTION_TIMEOUT)", "uniform(0.4, 0.4)"
+KV_SAMPLE = """[labs.kv.milestones.few]
+tests = ["test_put_and_get", "test_lost_reply", "test_slow_server"]
+"""
 
 
 def milestone(*tests):
@@ -55,7 +58,7 @@ def test_warm_up_comes_first(tmp_path):
     first = screen(work)
     assert first.startswith("Warm-up (0 of 2 steps finished) Next: challenge 1 (echo)")
     assert "labs/gossip/echo.py" in first
-    assert "labs/gossip/HINTS.md:" in first
+    assert "autograder next --hint" in first
 
     echo = work / "labs/gossip/echo.py"
     replace(
@@ -87,10 +90,17 @@ def test_run_resumes_but_finishes_only_after_the_earlier_steps(tmp_path):
     raft = write_program("raft", "3A.1", work / "labs") / "raft/raft.py"
     assert "Finished: step 3A.1 (start elections) Next:" in screen(work, "raft-first")
     replace(raft, *FIXED_TIMEOUT)
-    assert "Finished earlier: step 3A.1 (start elections) Next:" in screen(work, "raft-first")
+    assert "older code or tests, and not run again: step 3A.1" in (
+        text := screen(work, "raft-first")
+    )
+    assert "finished" not in text.lower()
     write_program("raft", "3A.2", work / "labs")
     replace(raft, *FIXED_TIMEOUT)
-    assert "Failing: step 3A.1" in screen(work, "raft-first")
+    text = screen(work, "raft-first")
+    assert "Failing: step 3A.1 (start elections). This test passed before this edit:" in text
+    assert "changed since this test passed: Raft." in text
+    repeated = run_pytest("labs/raft::test_tries_again", cwd=work).stdout
+    assert "edit      This test passed before this edit:" in repeated
     write_program("raft", "3A.2", work / "labs")
     assert "python -m zipfile -c raft-first.zip labs/raft" in screen(work, "raft-first", code=0)
 
@@ -153,3 +163,57 @@ def test_each_step_shows_the_task_of_the_following_one(tmp_path, lab):
             done = run_python("tests.preload", ["-m", "autograder", "next"], work, dict(os.environ))
             text = " ".join(done.stdout.split())
     assert f"Finished: {lab}, with 100 of 100 points." in text
+
+
+def test_hints_come_one_at_a_time_in_the_students_mode(tmp_path):
+    work = start(tmp_path, "--lab", "lock", "--mode", "design")
+    hints = [screen(work, "lock", "--hint", code=0) for _ in range(2)]
+    assert hints[0].startswith("Hint 1 of 4 for step 1 (mutual exclusion): the approach Start with")
+    assert hints[1].startswith("Hint 2 of 4 for step 1 (mutual exclusion): a question Two clients")
+    assert "Start with" not in hints[1]
+    assert "Give only one of" in screen(work, "--hint", "--task", code=2)
+    assert "Use plain `autograder next lock` here" in screen(work, "lock", "--watch", code=2)
+
+
+def test_course_without_outlines_has_none_among_the_hints(tmp_path):
+    write_root(tmp_path, {"course.toml": "outlines = false"})
+    work = start(tmp_path, "--lab", "lock")
+    *_, last, again = (screen(work, "lock", "--hint", code=0) for _ in range(3))
+    assert last.startswith("Hint 2 of 2 for step 1 (mutual exclusion): the idea")
+    assert last.endswith("That was the last hint.")
+    assert again.startswith("Hint 1 of 2")
+    assert "outline" not in again
+
+
+def test_slips_are_named_while_stubs_remain(tmp_path):
+    work = start(tmp_path, "--lab", "kv")
+    server, clerk = work / "labs/kv/server.py", work / "labs/kv/clerk.py"
+    stub = server.read_text()
+    server.write_text(f"{stub}\ndef broken(:\n")
+    text = screen(work, "kv")
+    assert "Failing: step 1" in text
+    assert "SyntaxError" in text
+    assert "Not written yet: KVServer.__init__ (kv/server.py:" in text
+
+    server.write_bytes(stub.encode("utf-16"))
+    assert "kv/server.py: this file is in UTF-16" in screen(work, "kv")
+    server.unlink()
+    clerk.unlink()
+    assert "kv/server.py is missing" in screen(work, "kv")
+
+
+def test_step_without_new_code_is_shown_once_and_a_finished_lab_runs_no_test(tmp_path):
+    write_root(tmp_path, {"course.toml": KV_SAMPLE})
+    work = start(tmp_path, "--lab", "kv")
+    write_program("kv", "1", work / "labs")
+    assert "Next: step 2" in screen(work, "kv-few")
+    write_program("kv", "2", work / "labs")
+    text = screen(work, "kv-few", code=0)
+    assert text.startswith("Passes already: step 3 (a slow network).")
+    assert "exponential backoff" in text
+    assert "of fresh seeds. Grading uses other seeds" in text
+    record = (work / "labs/kv/__pycache__/progress.json").read_bytes()
+    assert screen(work, "kv-few", code=0) == text[text.index("Lab 2: Versioned") :]
+    assert (
+        work / "labs/kv/__pycache__/progress.json"
+    ).read_bytes() == record  # it has each test's time

@@ -12,7 +12,7 @@ from autograder.base.main_path import MAIN_LABS
 from autograder.base.steps import steps_named, steps_of
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.grading.progress.checklist import checklist_of
-from autograder.grading.progress.position import Position, code_digest, write_position
+from autograder.grading.progress.memory import Memory, Visit
 from autograder.grading.progress.stages import progress_of_run
 from autograder.grading.progress.unwritten import find_stubs, may_use
 from autograder.grading.tests import all_tests, list_tests, sum_up
@@ -37,10 +37,14 @@ def verdicts(lab, failing_from, failure=UNSAFE):
     ]
 
 
-def stop_at(root, step, passed=0, lab=RAFT):
-    checklist, stubs = checklist_of(lab), frozenset(find_stubs(root, lab.files))
-    position = Position(step, Stage.UNWRITTEN, passed, code_digest(root, checklist), stubs)
-    write_position(root, checklist, position)
+def stop_at(root, step):
+    """Record that `autograder next` has passed the steps before this one, and shown its task."""
+    memory = Memory(checklist_of(RAFT), root)
+    for test in verdicts(RAFT, step):
+        memory.add(test)
+    memory.record.stops["raft"] = step
+    memory.record.visits[step] = Visit(Stage.UNWRITTEN, memory.code)
+    memory.save()
 
 
 @pytest.mark.parametrize(
@@ -94,15 +98,15 @@ def test_step_is_unwritten_on_arrival_and_written_after_an_edit(tmp_path):
 
 
 def test_step_that_passed_before_is_broken_unless_the_student_starts_over(tmp_path):
-    stop_at(write_program("raft", "3A.6", tmp_path), "3B.1", passed=6)
+    stop_at(write_program("raft", "3A.6", tmp_path), "3B.1")
     tests = verdicts(RAFT, "3A.4")
     assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.WRITTEN
     write_program("raft", "3A.2", tmp_path)
     assert progress_of_run(RAFT, tmp_path, verdicts(RAFT, "3A.3")).stage is Stage.UNWRITTEN
 
 
-@pytest.mark.parametrize("damage", [b"", b"[", b"\xff", b'{"step": 1}'])
-def test_damaged_position_is_ignored(tmp_path, damage):
+@pytest.mark.parametrize("damage", [b"", b"[", b"\xff", b'{"stops": 1}'])
+def test_damaged_record_is_ignored(tmp_path, damage):
     stop_at(write_program("raft", "3A.4", tmp_path), "3A.4")
     [file] = tmp_path.glob("raft/__pycache__/*")
     file.write_bytes(damage)

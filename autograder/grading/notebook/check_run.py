@@ -2,27 +2,21 @@
 
 from __future__ import annotations
 
-import os
-import signal
-import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator, Mapping
-from contextlib import suppress
 from pathlib import Path
-from typing import Self
 
 import msgspec
 
-from autograder.base.catalog import LABS, REPOSITORY
-from autograder.base.sanitize import block
+from autograder.base.catalog import LABS
+from autograder.grading.child_process import ChildProcess, RunnerCrashed
 from autograder.grading.notebook.display import Failure, ResultsTable, Screen
 from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Planned, Refused
 from autograder.grading.notebook.file_sync import counted_files, sync_warnings
 from autograder.grading.notebook.kernel import NoTraceback, is_validating
+from autograder.grading.source_warnings import find_notices
 from autograder.report.diagram_files import figures_in
 
-_STDERR_TAIL_BYTES = 20_000  # kept if the process crashes; enough for faulthandler's stacks
 _TIME_LIMIT_ADVICE = """
 They reached nbgrader's time limit, which does not apply to your grade.
 Use Run All Cells, or add --Execute.timeout=1800 to `nbgrader validate`."""
@@ -43,7 +37,8 @@ class CheckRun:
         self.request = request
         folder = Path(request.root, request.lab)
         warnings = sync_warnings(folder, LABS[request.lab], cells_count=True)
-        self.table = ResultsTable(request.lab, list(warnings))
+        notices = find_notices(Path(request.root), [request.lab])
+        self.table = ResultsTable(request.lab, [*warnings, *notices])
         self.messages: dict[str, str] = {}
         self.figures: Mapping[tuple[str, str], str] = {}
         self._process: RunnerProcess | None = None
@@ -56,7 +51,9 @@ class CheckRun:
             tempfile.TemporaryDirectory(prefix="figures-") as figures,
         ):
             figures = self.request.figures or figures
-            request = msgspec.structs.replace(self.request, figures=figures, files=str(files))
+            request = msgspec.structs.replace(
+                self.request, figures=figures, files=str(files), remembers=True
+            )
             state = "interrupted"
             try:
                 with RunnerProcess(request) as self._process:
@@ -115,78 +112,11 @@ def _handle_event(event: Event, board: ResultsTable, screen: Screen, words: dict
             words[verdict.name] = message
             board.outputs |= {verdict.name: output} if output else {}
             board.help[verdict.name], board.places[verdict.name] = event.help, event.place
+            board.edits[verdict.name] = event.edit
             board.advice += [text for text in event.advice if text not in board.advice]
             screen.update(board, verdict if is_new else None)
         case Ended(stuck, progress):
             board.stuck, board.progress = stuck, progress
-
-
-class RunnerCrashed(Exception):
-    """The runner exited early, which is an internal error. The message is the end of its output."""
-
-
-class ChildProcess:
-    """A subprocess that runs a module. Leaving the `with` block kills it and its descendants."""
-
-    def __init__(self, module: str, *arguments: str) -> None:
-        # -P keeps a student's file, such as `random.py`, from shadowing a standard module.
-        command = [sys.executable, "-P", "-m", module, *arguments]
-        paths = [str(REPOSITORY), *filter(None, [os.environ.get("PYTHONPATH")])]
-        self._errors = tempfile.TemporaryFile()  # noqa: SIM115 (closed by `close`)
-        self._process = subprocess.Popen(
-            command,
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=self._errors,
-            env={**os.environ, "PYTHONPATH": os.pathsep.join(paths)},
-            start_new_session=True,  # so that only the kernel receives an interrupt
-        )
-
-    @property
-    def pid(self) -> int:
-        """The process ID, which is also the ID of its process group."""
-        return self._process.pid
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
-    def send(self, line: bytes) -> None:
-        """Write a line to the standard input."""
-        assert self._process.stdin is not None
-        self._process.stdin.write(line + b"\n")
-        self._process.stdin.flush()
-
-    def lines(self) -> Iterator[bytes]:
-        """Yield the lines of the standard output, and raise `RunnerCrashed` at its end."""
-        assert self._process.stdout is not None
-        for line in self._process.stdout:
-            if not line.endswith(b"\n"):  # it was killed while writing
-                break
-            yield line
-        self._process.wait()
-        self._errors.seek(0, os.SEEK_END)
-        self._errors.seek(max(0, self._errors.tell() - _STDERR_TAIL_BYTES))
-        raise RunnerCrashed(block(self._errors.read().decode(errors="replace"), _STDERR_TAIL_BYTES))
-
-    def kill(self) -> None:
-        """Kill the process and its group, if they still run."""
-        with suppress(ProcessLookupError):
-            if hasattr(os, "killpg"):
-                os.killpg(self.pid, signal.SIGKILL)
-            else:
-                self._process.kill()
-
-    def close(self) -> None:
-        """Kill the processes, and release the pipes."""
-        self.kill()
-        self._process.wait()
-        for stream in (self._process.stdin, self._process.stdout, self._errors):
-            if stream is not None:
-                with suppress(OSError):  # input that the process never received
-                    stream.close()
 
 
 class RunnerProcess(ChildProcess):

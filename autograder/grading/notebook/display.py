@@ -14,7 +14,7 @@ from autograder.base.wording import counted
 from autograder.grading.course_points import with_cap
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.events import Help, StepReport
-from autograder.report.failure_text import split_fields
+from autograder.report.failure_text import split_fields, with_extra
 from autograder.report.page import fold, render_fields, render_problems, render_rules
 from autograder.report.progress import describe_own_layers
 from autograder.report.render.html import document, render_prose
@@ -68,6 +68,7 @@ class ResultsTable:
     stuck: str = ""  # see `Ended`
     progress: StepReport | None = None
     places: dict[str, str] = field(default_factory=dict)  # see `Decided`
+    edits: dict[str, dict[str, str]] = field(default_factory=dict)  # see `Decided`
     advice: list[str] = field(default_factory=list)
 
     def continue_from(self, table: ResultsTable) -> None:
@@ -86,6 +87,7 @@ class ResultsTable:
 
     def _html_fields(self, test: TestVerdict) -> str:
         shown, folded = split_fields(test)
+        shown = with_extra(shown, self.edits.get(test.name))
         shown["test"] = self.places.get(test.name, test.name)
         if command := shown.get("repeat"):
             shown["repeat"] = f'check("{self.lab}", tests=["{test.name}"], seed={test.seed})'

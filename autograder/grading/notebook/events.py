@@ -23,6 +23,7 @@ class Checks(msgspec.Struct, frozen=True):
     seeds: int | None = None  # the number of runs per test; by default only one if `seed` is given
     output: bool = False  # whether to report the lines that the nodes print
     files: str = ""  # a directory with the code to test, if that is not `root`
+    remembers: bool = False  # whether to use and update the lab's `Memory`
 
 
 class Planned(msgspec.Struct, frozen=True, tag=True):
@@ -65,6 +66,7 @@ class Decided(msgspec.Struct, frozen=True, tag=True):
     help: Help | None = None
     place: str = ""  # the file and line of a failed test
     advice: list[str] = []
+    edit: dict[str, str] = {}  # the fields about the changes since the last pass
 
 
 class StepReport(msgspec.Struct, frozen=True):

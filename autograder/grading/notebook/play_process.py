@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 import faulthandler
-import os
-import threading
 from pathlib import Path
-from queue import SimpleQueue
 
 import msgspec
 
-from autograder.grading.notebook.check_run import ChildProcess, RunnerCrashed
+from autograder.grading.child_process import ChildProcess, RunnerCrashed, connect_to_parent
 from autograder.play.replay import Question, answer
 from labs.node.hosts.error_reports import Roots, describe_stuck
 
@@ -46,27 +43,14 @@ def _explain(errors: str, root: Path) -> str:
 
 
 def main() -> None:
-    """Answer questions, on descriptors that the student's code neither reads nor prints to."""
-    source, out = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
-    questions = SimpleQueue[bytes]()
-    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
-    os.dup2(2, 1)
-
-    def read_until_the_kernel_exits() -> None:
-        for line in source:
-            questions.put(line)
-        os._exit(0)
-
-    threading.Thread(target=read_until_the_kernel_exits, daemon=True).start()
+    """Answer questions until the kernel exits."""
+    receive, send = connect_to_parent()
     while True:
-        question, root, limit = msgspec.json.decode(
-            questions.get(), type=tuple[Question, str, float]
-        )
+        question, root, limit = msgspec.json.decode(receive(), type=tuple[Question, str, float])
         faulthandler.dump_traceback_later(limit, exit=True)
         result = answer(question, Path(root))
         faulthandler.cancel_dump_traceback_later()
-        out.write(msgspec.json.encode(result) + b"\n")
-        out.flush()
+        send(msgspec.json.encode(result))
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from difflib import get_close_matches
@@ -42,6 +42,9 @@ from autograder.grading.notebook.events import (
     StepReport,
 )
 from autograder.grading.notebook.rule_help import find_help
+from autograder.grading.progress.changes import Edit
+from autograder.grading.progress.checklist import checklist_of
+from autograder.grading.progress.memory import Memory
 from autograder.grading.progress.stages import progress_of_run
 from autograder.grading.run_logs import OUTPUT_PROPERTY, run_logs
 from autograder.grading.tests import (
@@ -53,7 +56,7 @@ from autograder.grading.tests import (
     weighted,
 )
 from autograder.report.code_text import excerpt_of, fit_excerpt
-from autograder.report.failure_text import split_fields
+from autograder.report.failure_text import split_fields, with_extra
 from autograder.report.progress import Stage, progress_lines
 from autograder.report.rule_status import cited_rule
 from autograder.report.wrapping import format_fields
@@ -159,14 +162,7 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
         out.flush()
 
     def send_verdict(verdict: TestVerdict) -> None:
-        name = verdict.name
-        fields = {} if verdict.verdict is Verdict.PASS else split_fields(verdict, lab.name)[0]
-        fields |= {"code": fit_excerpt(excerpt_of(verdict), *_CODE_SIZE)}
-        message, place = format_fields(*fields.items()), fields.get("test", "")
-        clause = verdict.failure.clause if verdict.failure else ""
-        help = find_help(lab.name, name, cited_rule(verdict), clause)
-        output, advice = details.outputs.get(name, ""), details.advice.get(name, [])
-        send(Decided(weighted(lab, verdict), message, output, help, place, advice))
+        send(_decided(lab, verdict, details, memory.edit_before(verdict) if memory else None))
 
     details = _Details()
     plugins = [*plugins, details] if checks.output else plugins
@@ -191,13 +187,42 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     points = {test.name: test.points for test in tests}
     is_whole = all(test.name in points for test in list_tests(lab))
     send(Planned(points, left_out, optional, lab.safety_cap, is_whole))
+    root, files = Path(checks.root), Path(checks.files or checks.root)
+    memory = Memory(checklist_of(lab), root, files) if checks.remembers else None
     collector = VerdictCollector(send_verdict, revised=send_verdict)
     pytest.main([*pytest_arguments(checks), *node_ids(modules)], plugins=[collector, *plugins])
     reported = {*collector.decided(lab.name), *collector.after_loop}
     for test in tests:
         if test.name not in reported:
             send_verdict(undecided(test, collector.why(test.name)))
-    send(Ended(collector.stuck, _step_report(lab, checks, collector.decided(lab.name).values())))
+    verdicts = collector.decided(lab.name).values()
+    report = _step_report(lab, checks, verdicts)
+    if memory and not memory.is_edited():
+        _remember(memory, checks, verdicts, details.advice)
+    send(Ended(collector.stuck, report))
+
+
+def _decided(lab: Lab, verdict: TestVerdict, details: _Details, edit: Edit | None) -> Decided:
+    name, changes = verdict.name, edit.fields() if edit else {}
+    fields = {} if verdict.verdict is Verdict.PASS else split_fields(verdict, lab.name)[0]
+    fields = with_extra(fields, changes | {"code": fit_excerpt(excerpt_of(verdict), *_CODE_SIZE)})
+    message, place = format_fields(*fields.items()), fields.get("test", "")
+    clause = verdict.failure.clause if verdict.failure else ""
+    help = find_help(lab.name, name, cited_rule(verdict), clause)
+    output, advice = details.outputs.get(name, ""), details.advice.get(name, [])
+    return Decided(weighted(lab, verdict), message, output, help, place, advice, changes)
+
+
+def _remember(
+    memory: Memory, checks: Checks, tests: Iterable[TestVerdict], advice: Mapping[str, list[str]]
+) -> None:
+    """Record a run. A pass on seeds of the student's choice does not count, but a failing seed is kept."""
+    is_usual = checks.seed is None and checks.seeds is None
+    for test in tests:
+        if is_usual or test.verdict is Verdict.FAIL:
+            verdict = weighted(memory.checklist.lab, test)
+            memory.add(verdict, advice.get(test.name, ()), round=0 if is_usual else 1)
+    memory.save()
 
 
 def _step_report(lab: Lab, checks: Checks, tests: Iterable[TestVerdict]) -> StepReport | None:

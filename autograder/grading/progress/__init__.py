@@ -7,12 +7,15 @@ taken only from facts: the stubs that remain, the names that the code uses, and 
 `autograder next` last stopped. If they don't decide, the stage is unknown. A report then shows both the
 task and the failure, but names no rule as broken.
 
-checklist.py   the steps that a student's course asks for
-unwritten.py   finds the remaining stubs and the unused names
-position.py    the disposable record of where `autograder next` stopped
-stages.py      finds the first unfinished step, and its stage
-pytest_run.py  applies that to a run of pytest
-walk.py        runs the steps in order
+checklist.py        the steps that a student's course asks for
+unwritten.py        finds the remaining stubs and the unused names
+memory.py           the disposable record of the results, and of the code that passed
+changes.py          compares two versions of that code
+stages.py           finds the first unfinished step, and its stage
+pytest_run.py       applies that to a run of pytest
+walk.py             decides which tests `autograder next` runs, and in which order
+tester.py           runs them; tester_process.py does so in a process that can be killed
+standing.py         the result of a walk, for the screens
 
 Nothing here affects a verdict, points or an exit code.
 """

@@ -15,7 +15,8 @@ from autograder.base.wording import join_names
 from autograder.grading.sources import parse
 
 Files = Mapping[str, str]  # texts by names such as "raft/log.py"
-_MAX_NAMES = 6
+PASSED_BEFORE = "This test passed before this edit:"
+_MAX_NAMES, _QUOTED_ROWS = 6, 6
 _OTHER_CODE = "the code outside functions"
 
 
@@ -25,6 +26,38 @@ class Change(NamedTuple):
     file: str
     name: str
     line: int
+
+
+class Edit(NamedTuple):
+    """The student's files at an earlier moment, and now.
+
+    Attributes:
+        since: That moment, as in "since step 2 passed".
+        is_regression: Whether the failing test itself passed at that moment.
+    """
+
+    old: Files
+    new: Files
+    since: str
+    is_regression: bool = False
+
+    def describe(self) -> str:
+        """Return the text of a failure's field `changed`, or "" if no definition has changed."""
+        changes = describe_changes(self.old, self.new)
+        return changes and f"{self.since}: {changes}"
+
+    def quote(self, rows: int = _QUOTED_ROWS, width: int = MAX_SENTENCE) -> list[str]:
+        """Return at most `rows` rows of `diff_lines`, with a line of context if it fits."""
+        if len(lines := [*diff_lines(self.old, self.new, 1)]) > rows:
+            lines = [*diff_lines(self.old, self.new, 0)]
+        if len(lines) > rows:
+            lines[rows - 1 :] = [f"… and {len(lines) - rows + 1} more lines"]
+        return [line(text, width) for text in lines]
+
+    def fields(self) -> dict[str, str]:
+        """Return the fields that the edit adds to a failure."""
+        quoted = "\n".join([PASSED_BEFORE, *self.quote()]) if self.is_regression else ""
+        return {"edit": quoted, "changed": self.describe()}
 
 
 def changed_definitions(old: Files, new: Files) -> list[Change]:

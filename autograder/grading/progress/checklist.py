@@ -29,6 +29,11 @@ class Checklist:
     steps: Sequence[Step]
     required: frozenset[str]
 
+    @property
+    def files(self) -> list[str]:
+        """The files that the steps edit."""
+        return [*dict.fromkeys(file for step in self.steps for file in step.files)]
+
 
 def checklist_of(lab: Lab) -> Checklist:
     """Return the checklist of a lab or a milestone. It omits steps that add no required test."""

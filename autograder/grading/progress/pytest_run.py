@@ -13,6 +13,8 @@ from autograder.base.catalog import Lab
 from autograder.base.verdict import TestVerdict
 from autograder.grading.course_points import PointsError, for_practice, is_working_in
 from autograder.grading.options import lab_options
+from autograder.grading.progress.checklist import checklist_of
+from autograder.grading.progress.memory import Memory
 from autograder.grading.progress.stages import progress_of_run
 from autograder.report.progress import Progress
 
@@ -31,3 +33,10 @@ def progress_of_session(
     except PointsError:
         return None
     return progress_of_run(lab, root, tests, part=option.step or "")
+
+
+def edit_fields(config: pytest.Config, lab: Lab, test: TestVerdict) -> dict[str, str]:
+    """Return a failure's fields about the student's last edit, if `autograder next` has recorded a pass."""
+    root = Path(os.path.abspath(lab_options(config).root or ""))
+    edit = is_working_in(root) and Memory(checklist_of(lab), root).edit_before(test)
+    return edit.fields() if edit else {}

@@ -9,9 +9,10 @@ from pathlib import Path
 from autograder.base.catalog import Lab
 from autograder.base.steps import Step, steps_named
 from autograder.base.verdict import TestVerdict
-from autograder.grading.progress.checklist import Checklist, checklist_of
-from autograder.grading.progress.position import Position, code_digest, read_position
-from autograder.grading.progress.unwritten import find_stubs, may_use
+from autograder.grading.progress.checklist import checklist_of
+from autograder.grading.progress.memory import Memory
+from autograder.grading.progress.unwritten import may_use
+from autograder.grading.sources import syntax_error
 from autograder.report.progress import Progress, Stage
 from autograder.report.summary import has_failure, is_stub
 
@@ -34,49 +35,63 @@ def progress_of_run(
     verdicts = {test.name: test for test in tests}
     if not any(map(has_failure, verdicts.values())):
         return None
-    checklist, files = checklist_of(lab), files or root
-    position, stubs = read_position(root, checklist, files), find_stubs(files, lab.files)
-    has_stubs = any(stub in stubs for step in checklist.steps for stub in step.stubs)
+    checklist = checklist_of(lab)
+    memory = Memory(checklist, root, files)
+    has_stubs = any(stub in memory.stubs for step in checklist.steps for stub in step.stubs)
     steps = steps_named(checklist.steps, part) if part else checklist.steps
-    if len(steps) < 2 or not (has_stubs or (position and position.step)):
+    if len(steps) < 2 or not (has_stubs or memory.stop):
         return None
     for index, step in enumerate(steps):
-        if found := progress_at(checklist, checklist.steps.index(step), verdicts, files, position):
+        if found := progress_at(memory, step, verdicts):
             return replace(found, steps=steps, index=index)
         if not checklist.required.intersection(step.tests) <= verdicts.keys():
             break
     return None
 
 
-def progress_at(
-    checklist: Checklist,
-    index: int,
-    verdicts: Mapping[str, TestVerdict],
-    root: Path,
-    position: Position | None,
-) -> Progress | None:
+def progress_at(memory: Memory, step: Step, verdicts: Mapping[str, TestVerdict]) -> Progress | None:
     """Return the progress with a step as the first unfinished one, or None if no test of it failed."""
-    step = checklist.steps[index]
+    checklist = memory.checklist
     names = (name for name in step.tests if name in checklist.required and name in verdicts)
     tests = [verdicts[name] for name in names]
     if not (failed := list(filter(has_failure, tests))):
         return None
-    stubs = find_stubs(root, checklist.lab.files)
+    stage, steps = _stage(memory, step, failed), checklist.steps
+    stubs = {stub: line for stub, line in memory.stubs.items() if stub in step.stubs}
+    files = () if any(map(is_load_error, failed)) else checklist.files
+    errors = [each for file in files if (each := syntax_error(file, memory.program.get(file, "")))]
+    return Progress(checklist.name, steps, steps.index(step), stage, tests, stubs, errors)
+
+
+def _stage(memory: Memory, step: Step, failed: Sequence[TestVerdict]) -> Stage:
     if all(map(is_stub, failed)):
-        stage = Stage.UNWRITTEN
-    elif step.is_review or not all(test.failure for test in failed):  # or a test is undecided
-        stage = Stage.WRITTEN
-    elif position and position.step == step.name:
-        is_edited = position.code != code_digest(root, checklist)
-        stage = Stage.WRITTEN if is_edited else position.stage
-    else:
-        stage = _stage_on_arrival(checklist.steps, index, stubs, position)
-        if stage is Stage.UNKNOWN and step.uses and not may_use(root, step.files, step.uses):
-            stage = Stage.UNWRITTEN
-        elif stage is Stage.UNKNOWN and any(map(_is_python_error, failed)):
-            stage = Stage.WRITTEN
-    own = {stub: line for stub, line in stubs.items() if stub in step.stubs}
-    return Progress(checklist.name, checklist.steps, index, stage, tests, own)
+        return Stage.UNWRITTEN
+    is_undecided = not all(test.failure for test in failed)
+    is_missing = memory.lacks_files_of(step)
+    has_passed = any(test.name in memory.record.passes and not is_stub(test) for test in failed)
+    if (
+        step.is_review
+        or is_undecided
+        or is_missing
+        or has_passed
+        or any(map(is_load_error, failed))
+    ):
+        return Stage.WRITTEN
+    if visit := memory.record.visits.get(step.name):
+        is_edited = memory.stop == step.name and visit.code != memory.code
+        return Stage.WRITTEN if is_edited else visit.stage
+    steps = memory.checklist.steps
+    stage = _stage_on_arrival(steps, steps.index(step), memory.stubs, memory.stop)
+    if stage is Stage.UNKNOWN and step.uses and not may_use(memory.files, step.files, step.uses):
+        return Stage.UNWRITTEN
+    is_python_error = stage is Stage.UNKNOWN and any(map(_is_python_error, failed))
+    return Stage.WRITTEN if is_python_error else stage
+
+
+def is_load_error(test: TestVerdict) -> bool:
+    """Return whether a test failed while Python imported a file, as it does at a syntax error."""
+    stack = test.failure and not test.failure.stub and test.failure.traceback
+    return bool(stack and any(frame.function == "<module>" for frame in stack.raised.frames))
 
 
 def _is_python_error(test: TestVerdict) -> bool:
@@ -88,12 +103,10 @@ def _is_python_error(test: TestVerdict) -> bool:
 
 
 def _stage_on_arrival(
-    steps: Sequence[Step], index: int, stubs: Collection[str], position: Position | None
+    steps: Sequence[Step], index: int, stubs: Collection[str], stop: str | None
 ) -> Stage:
-    """Return the stage of a step at which `autograder next` did not stop last time."""
-    if position and index < position.passed:  # it has passed before, so an edit broke it
-        return Stage.WRITTEN
-    was_just_before = bool(position and index and position.step == steps[index - 1].name)
+    """Return the stage of a step at which `autograder next` has never stopped."""
+    was_just_before = bool(index and stop == steps[index - 1].name)
     if own := steps[index].stubs:
         if all(stub in stubs for stub in own):
             return Stage.UNWRITTEN

@@ -1,95 +1,292 @@
-"""The run of a checklist's steps, one after another, up to the first unfinished one."""
+"""The order in which `autograder next` runs a checklist's tests, so that a student waits least.
+
+1. The failure on the screen runs first, on its seed. If it still fails, that is the answer.
+2. The open steps follow, up to the first failure. Steps that passed with older code are skipped.
+3. When no step is open, every test runs on fresh seeds, because grading uses other seeds than pytest.
+   That also rechecks the skipped steps, so a finished lab has passed all tests with its present code.
+
+Watch mode has time to spare after the answer, and uses it in `look_further`.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field, replace
-from pathlib import Path
-
-import pytest
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
+from itertools import takewhile
 
 from autograder.base.shell import relative_path
 from autograder.base.steps import Step
 from autograder.base.verdict import TestVerdict
+from autograder.cluster import seeds
+from autograder.cluster.network_profile import seed_for_run
 from autograder.cluster.runner.cpu_affinity import default_jobs
-from autograder.grading.grade import GradingRequest, VerdictCollector
-from autograder.grading.progress.checklist import Checklist
-from autograder.grading.progress.position import (
-    Position,
-    code_digest,
-    read_position,
-    write_position,
-)
-from autograder.grading.progress.stages import progress_at
-from autograder.grading.progress.unwritten import find_stubs
-from autograder.grading.tests import all_tests, undecided, weighted
+from autograder.grading.grade import GradingRequest
+from autograder.grading.overlay import overlay
+from autograder.grading.progress.memory import Memory, Visit
+from autograder.grading.progress.stages import is_load_error, progress_at
+from autograder.grading.progress.standing import Activity, Standing, Task, standing_of
+from autograder.grading.progress.tester import Job, Receiver, RunsJobs
 from autograder.report.progress import Progress, Stage
+from autograder.report.summary import has_failure, is_stub, preference
+from autograder.suites.seeds import SEEDS
 
+MAX_ROUNDS = 10  # of fresh seeds, for one version of the code
+_ROUNDS_TO_FINISH, _SECONDS_TO_FINISH = 3, 10.0  # a lab is finished when either is reached
 _TESTS_PER_WORKER = 4  # fewer would not repay a worker's start
 
 
-@dataclass
-class Walk:
-    """One run of a checklist.
+class Edited(Exception):
+    """The student's files changed while the tests ran, so a new walk must begin."""
 
-    Attributes:
-        root: The student's solution directory.
-        files: The directory to test, which is a copy of `root` if a notebook's cell counts.
-        verdicts: The verdicts so far, by test.
-        advice: The warnings about lines of the student's code.
-        skipped: The number of steps that count as finished without having run again.
+
+def job_for(memory: Memory, batches: Sequence[Sequence[str]]) -> Job:
+    """Return the job that runs tests on the usual seeds, one at a time."""
+    lab, name = memory.checklist.lab, relative_path(memory.root)
+    request = GradingRequest(memory.files, [lab], display_name=name, minimize=1, stops_at_loop=True)
+    return Job(request, batches)
+
+
+def repeat_job(memory: Memory, name: str, seed: int, plan: str = "") -> Job:
+    """Return the job that repeats one run, as a failure's `repeat` command does."""
+    job = job_for(memory, [[name]])
+    return Job(replace(job.request, seed=seed), job.batches, [f"--plan={plan}"] if plan else [])
+
+
+class Walk:
+    """The runs of a checklist on one version of the code. Each method raises `Edited` if that changes.
+
+    It calls `notify` with an unsettled `Standing` whenever a test starts or ends.
     """
 
-    checklist: Checklist
-    root: Path
-    files: Path
-    verdicts: dict[str, TestVerdict] = field(default_factory=dict)
-    advice: list[str] = field(default_factory=list)
-    skipped: int = 0
+    def __init__(
+        self, memory: Memory, tester: RunsJobs, notify: Callable[[Standing], None]
+    ) -> None:
+        self._memory, self._tester, self._notify = memory, tester, notify
+        self._steps, self._record = memory.checklist.steps, memory.record
+        self._was_open = [step for step in self._steps if memory.is_open(step)]
+        self._first = next((step for step in self._steps if step.name == memory.stop), None)
+        self._seconds = 0.0  # that tests have taken on fresh seeds
+        self._is_idle = False
 
-    def run(self, on_step: Callable[[Step], None]) -> Progress | None:
-        """Run the steps, and return the progress at the first unfinished one, or None if all pass.
+    def run(self) -> Standing:
+        """Run tests until a step fails or the checklist is finished."""
+        try:
+            # A program that arrives without stubs is probably complete, and needs only fresh seeds.
+            if self._memory.stubs or self._record.results:
+                self._run_open_steps()
+            if not self._failing_step() and not self._memory.rounds():
+                self._finish()
+            return self._settle()
+        finally:
+            self._memory.save()
 
-        It begins with the step that failed last. The steps before that one run at the very end.
+    def look_further(self, standing: Standing) -> Iterator[Standing]:
+        """Use idle time after `run`, and yield the standing whenever it may have changed.
+
+        At a failure, the rest of its step runs, and then the earlier steps. After the last step, the
+        search on fresh seeds goes on.
         """
-        steps = self.checklist.steps
-        position = read_position(self.root, self.checklist, self.files)
-        code = code_digest(self.files, self.checklist)
-        stubs = frozenset(find_stubs(self.files, self.checklist.lab.files))
-        names = [step.name for step in steps]
-        start = self.skipped = names.index(position.step) if position and position.step else 0
-        passed = position.passed if position else 0
-        for index in (*range(start, len(steps)), *range(start)):
-            on_step(steps[index])
-            self._run_tests([name for name in steps[index].tests if name not in self.verdicts])
-            self.skipped *= index >= start
-            if progress := progress_at(self.checklist, index, self.verdicts, self.files, position):
-                stopped = Position(names[index], progress.stage, passed, code, stubs)
-                write_position(self.root, self.checklist, stopped)
-                return progress
-            passed = max(passed, index + 1)
-        write_position(self.root, self.checklist, Position("", Stage.WRITTEN, passed, code, stubs))
-        return None
+        self._is_idle = True
+        try:
+            if standing.progress is None:
+                while not self._failing_step() and self._memory.rounds() < MAX_ROUNDS:
+                    self._run_round()
+                    yield self._settle()
+            elif not self._fails_everywhere(standing.progress):
+                step, index = standing.progress.step, standing.progress.index
+                if self._run(Task.REST, [self._untested(step)]):
+                    yield self._settle()
+                if self._run(Task.RECHECK, map(self._untested, self._steps[:index])):
+                    yield self._settle()
+        finally:
+            self._memory.save()
 
-    def _run_tests(self, names: Sequence[str]) -> None:
-        if not names:
-            return
-        lab = self.checklist.lab
-        tests = {test.name: test for test in all_tests(lab)}
-        request = GradingRequest(
-            self.files,
-            [replace(lab, selected=tuple(names), left_out=tuple(tests.keys() - {*names}))],
-            jobs=max(1, min(default_jobs(), len(names) // _TESTS_PER_WORKER)),
-            display_name=relative_path(self.root),
-            minimize=1,
-            stops_at_loop=True,
-        )
-        collector = VerdictCollector(lambda verdict: None)
-        pytest.main(request.arguments(), plugins=[collector])
-        if collector.is_interrupted:
-            raise KeyboardInterrupt
-        decided = collector.decided(lab.name)
-        for name in (name for name in names if name not in collector.after_loop):
-            verdict = decided.get(name) or undecided(tests[name], collector.why(name))
-            self.verdicts[name] = weighted(lab, verdict)
-        self.advice += collector.advice.get(lab.name, [])
+    def _fails_everywhere(self, progress: Progress) -> bool:
+        """Return whether other tests would only show the same failure, or take seconds each to do so."""
+        failed = filter(has_failure, progress.tests)
+        is_broken = any(is_load_error(t) or t.infinite_loop or not t.failure for t in failed)
+        return is_broken or bool(progress.errors) or self._memory.lacks_files_of(progress.step)
+
+    def _run_open_steps(self) -> None:
+        """Run the first two open steps one by one, because one of them usually fails, and then the rest."""
+        waiting = self._was_open
+        while waiting and not self._still_fails(waiting[0]):
+            later = waiting[1:] if len(self._was_open) - len(waiting) >= 2 else []
+            steps = [waiting[0], *takewhile(lambda step: not self._kept_seeds(step), later)]
+            self._run(Task.STEP, (batch for step in steps for batch in self._batches_of(step)))
+            self._memory.note_finished_steps()
+            if any(map(self._memory.is_open, steps)):
+                break
+            waiting = waiting[len(steps) :]
+
+    def _still_fails(self, step: Step) -> bool:
+        """Repeat the step's failure that was shown last, and then its kept seeds, until one fails."""
+        visit = self._record.visits.get(step.name)
+        runs = dict.fromkeys(self._kept_seeds(step).items(), "")
+        if visit and (shown := self._record.results.get(visit.test)) and _repeats(shown.verdict):
+            run = visit.test, shown.verdict.seed
+            runs = {run: ""} | runs | {run: shown.verdict.plan}
+        for (name, seed), plan in runs.items():
+            if failure := self._repeat(name, seed, plan):
+                return not is_stub(failure) or name in self._record.seeds
+            if self._record.seeds.get(name) == seed:
+                del self._record.seeds[name]
+        return False
+
+    def _kept_seeds(self, step: Step) -> dict[str, int]:
+        kept = self._record.seeds
+        return {name: kept[name] for name in step.tests if name in kept}
+
+    def _batches_of(self, step: Step) -> list[list[str]]:
+        """Return a step's tests that failed last time, and then the others that have yet to run."""
+        failed = list(filter(self._memory.has_failed, step.tests))
+        return [failed, [name for name in self._untested(step) if name not in failed]]
+
+    def _untested(self, step: Step) -> list[str]:
+        return [name for name in step.tests if not self._memory.current(name)]
+
+    def _finish(self) -> None:
+        """Run a round of fresh seeds, and a few more if the lab's tests are quick."""
+        for _ in range(_ROUNDS_TO_FINISH):
+            self._run_round()
+            if self._failing_step() or self._seconds >= _SECONDS_TO_FINISH:
+                break
+
+    def _run_round(self) -> None:
+        """Run each test on seeds that depend on the code, so that every version meets new ones."""
+        number = self._memory.rounds() + 1
+
+        def is_due(name: str) -> bool:
+            result = self._memory.current(name)
+            return not result or result.round < number
+
+        self._run(Task.SEARCH, ([*filter(is_due, step.tests)] for step in self._steps), number)
+
+    def _run(self, task: Task, batches: Iterable[Sequence[str]], round: int = 0) -> bool:
+        """Run batches up to the first with a failure, and record them. Return whether any test ran."""
+        pending: set[str] = set()
+        distinct = []
+        for batch in batches:  # a test may belong to several steps
+            distinct.append([name for name in batch if name not in pending])
+            pending.update(batch)
+        if not (total := len(pending)):
+            return False
+        job = job_for(self._memory, [*filter(None, distinct)])
+        jobs = 1 if self._is_idle else max(1, min(default_jobs(), total // _TESTS_PER_WORKER))
+        request = replace(job.request, jobs=jobs)
+        if round:
+            seed = seed_for_run(seeds.derive(self._memory.code, "round", round), 0)
+            request = replace(request, seed=seed, seeds=SEEDS)
+
+        def announce() -> None:
+            step = next((step for step in self._steps if pending.intersection(step.tests)), None)
+            if step:
+                self._announce(Activity(task, step, total - len(pending), total))
+
+        def receive(verdict: TestVerdict, advice: Sequence[str]) -> None:
+            pending.remove(verdict.name)
+            self._seconds += verdict.real_seconds if round else 0.0
+            # An earlier test may reach a stub of the step that the student is in the middle of.
+            if not (task is Task.RECHECK and is_stub(verdict)) and not self._memory.is_edited():
+                self._memory.add(verdict, advice, round)
+            announce()
+
+        announce()
+        self._execute(replace(job, request=request), receive)
+        return True
+
+    def _repeat(self, name: str, seed: int, plan: str = "") -> TestVerdict | None:
+        """Run a test on one seed. Record and return its verdict only if it fails, with its explanation."""
+        step = next(step for step in self._steps if name in step.tests)
+        self._announce(Activity(Task.REPEAT, step, test=name))
+        verdict, advice = self._run_alone(repeat_job(self._memory, name, seed, plan))
+        if not has_failure(verdict):
+            return None
+        self._memory.add(verdict, advice)
+        return verdict
+
+    def _run_alone(self, job: Job) -> tuple[TestVerdict, Sequence[str]]:
+        results: list[tuple[TestVerdict, Sequence[str]]] = []
+        self._execute(job, lambda verdict, advice: results.append((verdict, advice)))
+        return results[0]
+
+    def _execute(self, job: Job, receive: Receiver) -> None:
+        self._tester.run(job, receive)
+        if self._memory.is_edited():
+            raise Edited
+
+    def _failing_step(self) -> Step | None:
+        """Return the first step with a failure on the present code."""
+        failed = filter(has_failure, self._memory.verdicts().values())
+        names = {test.name for test in failed} & self._memory.checklist.required
+        return next((step for step in self._steps if names.intersection(step.tests)), None)
+
+    def _settle(self) -> Standing:
+        """Choose and explain the failure to show, and record the stop."""
+        memory, step = self._memory, self._failing_step()
+        progress = self._progress_at(step) if step else None
+        lessons = self._lessons()
+        for each in lessons:
+            self._record.visits[each.name] = Visit(Stage.WRITTEN, memory.code)
+        if progress:
+            self._record.visits[progress.step.name] = Visit(
+                progress.stage, memory.code, progress.first
+            )
+        self._record.stops[memory.checklist.name] = step.name if step else ""
+        memory.save()
+        return standing_of(memory, self._passed(), progress, lessons)
+
+    def _progress_at(self, step: Step) -> Progress | None:
+        memory, visit = self._memory, self._record.visits.get(step.name)
+        shown = visit.test if visit and memory.stop == step.name else ""
+        if (progress := progress_at(memory, step, memory.verdicts())) is None:
+            return None
+        failed = sorted(filter(has_failure, progress.tests), key=preference)
+        failed.sort(key=lambda test: test.name != shown or is_stub(test))
+        broken = (test for test in failed if self._was_broken_by_edit(test, test.name == shown))
+        test = next(broken, failed[0])
+        is_explained = test.excerpt or test.state or progress.stage is Stage.UNWRITTEN
+        if _repeats(test) and not (is_explained or test.infinite_loop or is_load_error(test)):
+            self._repeat(test.name, test.seed)
+        progress = progress_at(memory, step, memory.verdicts())
+        return progress and replace(progress, first=test.name)
+
+    def _was_broken_by_edit(self, test: TestVerdict, is_confirmed: bool) -> bool:
+        """Return whether the code that last passed a test also passes the run that has now failed.
+
+        If it does not, the bug is older than the edit, and that pass was luck.
+        """
+        edit = self._memory.edit_before(test)
+        if not (edit and edit.is_regression):
+            return False
+        if is_confirmed or not _repeats(test):
+            return True
+        old = {file: text.encode() for file, text in edit.old.items() if text != edit.new.get(file)}
+        with overlay(self._memory.files, old) as files:
+            request = repeat_job(self._memory, test.name, test.seed).request
+            job = Job(replace(request, root=files, minimize=0), [[test.name]])
+            if not has_failure(self._run_alone(job)[0]):
+                return True
+        del self._record.passes[test.name]
+        return False
+
+    def _passed(self) -> list[Step]:
+        """Return the steps that were open when this walk began, and have passed."""
+        return [step for step in self._was_open if not self._memory.is_open(step)]
+
+    def _lessons(self) -> list[Step]:
+        """Return the steps after the student's that have passed unseen, because they need no new code."""
+        passed = self._passed()
+        if self._first not in passed:
+            return []
+        later = passed[passed.index(self._first) + 1 :]
+        unwritten = takewhile(lambda step: not step.stubs, later)
+        return [step for step in unwritten if step.name not in self._record.visits]
+
+    def _announce(self, activity: Activity) -> None:
+        self._notify(replace(standing_of(self._memory, self._passed()), activity=activity))
+
+
+def _repeats(test: TestVerdict) -> bool:
+    """Return whether a test has a failed run that is worth repeating."""
+    return bool(test.failure and test.command) and not is_stub(test)

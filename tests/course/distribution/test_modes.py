@@ -8,12 +8,11 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from rich.console import Console
 
 from autograder.__main__ import autograder
 from autograder.base.catalog import LABS
 from autograder.base.steps import Step, steps_of
-from autograder.cli.next_screens import Screens
+from autograder.cli.next.screens import Screens
 from autograder.course.distribution import export, manifest, update
 from autograder.grading.handout_rules import rules_in
 
@@ -160,7 +159,7 @@ def test_task_has_only_the_steps_clauses_and_names_the_others() -> None:
 
 def test_cut_screen_mentions_the_approach() -> None:
     start()
-    screens = Screens(Console(width=80), WORK / "labs", "next")
+    screens = Screens(WORK / "labs", "next", 80)
     step = Step("1", "Step 1", text="Goal.\n\n" * 5, approach="Loop.\n\n" * 5)
     assert screens._task(LABS["lock"], step, 4)[-1].endswith("the rest, with the approach.")
     assert screens._task(LABS["lock"], step, 8)[-1].endswith("prints the rest.")

@@ -16,7 +16,8 @@ import pytest
 from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.grading.notebook import check_run, live_checks
-from autograder.grading.notebook.check_run import RunnerCrashed, RunnerProcess
+from autograder.grading.child_process import RunnerCrashed
+from autograder.grading.notebook.check_run import RunnerProcess
 from autograder.grading.notebook.display import Failure, ResultsTable, TextScreen
 from autograder.grading.notebook.events import Checks, Decided, Event
 from autograder.grading.notebook.runner import SelectionError, select_tests

@@ -1,0 +1,230 @@
+"""The rows of the live terminal: the progress bar, one view, the status and the keys."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from rich.text import Text
+
+from autograder.base.catalog import Lab
+from autograder.base.steps import Step
+from autograder.base.verdict import TestVerdict
+from autograder.base.wording import counted
+from autograder.cli.next.screens import Screens, describe_activity, highlight
+from autograder.cli.next.tasks import Hints
+from autograder.grading.progress.changes import diff_lines
+from autograder.grading.progress.checklist import Checklist
+from autograder.grading.progress.standing import Standing, State
+from autograder.report.progress import Stage, name_steps
+from autograder.report.wrapping import wrap
+
+FRAME_ROWS = 4  # the title, the bar, the status and the keys
+_MAX_CELL = 8  # columns of the bar for one step
+_LOOKS = {  # a step's cell in the bar, its mark and remark in the list, and their color
+    State.PASSED: ("█", "✓", "", "green"),
+    State.OLD: ("▒", "~", "passed with older code or tests", "yellow"),
+    State.OPEN: ("░", " ", "", "dim"),
+}
+
+
+class View(enum.Enum):
+    """The contents of the screen's middle. Each value is the key that shows it, and its name."""
+
+    RESULT = "escape", "back"
+    HINTS = "h", "hint"
+    TASK = "t", "task"
+    STEPS = "l", "steps"
+    CHANGES = "c", "changes"
+
+
+@dataclass
+class Display:
+    """The state that the live terminal shows.
+
+    Attributes:
+        following: The lab after this one.
+        latest: The newest standing.
+        result: The newest settled standing.
+        is_stale: Whether the code has been saved since that one.
+        lessons: A standing whose lessons the student has yet to dismiss.
+        message: A remark that replaces the status until the next key or save.
+        error: The reason why no test can run.
+    """
+
+    checklist: Checklist
+    following: Lab | None
+    view: View = View.RESULT
+    latest: Standing | None = None
+    result: Standing | None = None
+    is_stale: bool = True
+    lessons: Standing | None = None
+    hints: Hints | None = None
+    message: str = ""
+    error: str = ""
+
+    @property
+    def step(self) -> Step | None:
+        """The step whose task and hints the keys show."""
+        if self.lessons:
+            return self.lessons.lessons[0]
+        return self.result.progress.step if self.result and self.result.progress else None
+
+    @property
+    def failure(self) -> TestVerdict | None:
+        """The failed run that the result shows."""
+        progress = self.result and self.result.progress
+        test = self.result.shown if self.result and progress and progress.shown else None
+        return test if test and test.failure and test.command and not self.lessons else None
+
+    @property
+    def can_go_on(self) -> bool:
+        """Whether the lab is finished, and another one follows."""
+        is_finished = self.result and not (self.result.progress or self.is_stale)
+        return bool(is_finished and self.following) and not self.lessons
+
+    def begin_run(self) -> None:
+        """Mark the result as stale, and return to it."""
+        self.view, self.is_stale, self.lessons = View.RESULT, True, None
+        self.message = self.error = ""
+        if self.latest:  # the new code has passed nothing yet
+            states = [State.OLD if each is State.PASSED else each for each in self.latest.states]
+            self.latest = replace(self.latest, states=states, passed=(), activity=None)
+
+    def update(self, standing: Standing) -> bool:
+        """Take a new standing. Return whether it has another failure to show, which closes any view."""
+        self.latest = standing
+        if standing.activity:
+            return False
+        before, now = (each and each.shown and each.shown.name for each in (self.result, standing))
+        is_news = before != now and not self.is_stale
+        self.result, self.is_stale = standing, False
+        if is_news:
+            self.view = View.RESULT
+        self.lessons = standing if standing.lessons else self.lessons
+        return is_news
+
+    def fail(self, reason: str) -> None:
+        """Show why the run has ended without a result."""
+        self.error = f"{reason}\nSave a file, or press r, to try again."
+        self.latest = self.latest and replace(self.latest, activity=None)
+
+    def frame(self, body: Sequence[Text], top: int, room: int, width: int) -> list[Text]:
+        """Return the screen's rows, with `room` rows of the body from `top` on."""
+        visible, below = body[top : top + room], len(body) - top - room
+        more = f"{'  ↑' * bool(top)}{f'  ↓ {below} more' * (below > 0)}"
+        status = self._status()
+        status.truncate(width - len(more), overflow="ellipsis", pad=True)
+        keys = (Text.assemble((key, "bold"), (f" {name}", "dim")) for key, name in self._keys())
+        footer = [status.append(more, "bold not dim"), Text("  ").join(keys)]
+        return [*self._header(width), *visible, *[Text()] * (room - len(visible)), *footer]
+
+    def body_inputs(self) -> object:
+        """Return a value that changes whenever `body` would."""
+        latest = self.latest and (
+            self.latest.passed,
+            self.view is View.STEPS and self.latest.states,
+        )
+        hints = self.hints and self.hints.seen
+        return self.view, self.result, self.lessons, self.is_stale, self.error, latest, hints
+
+    def _header(self, width: int) -> list[Text]:
+        """Return the title, and the bar with a cell for each step."""
+        steps = self.checklist.steps
+        states = self.latest.states if self.latest else [State.OPEN] * len(steps)
+        count = f"  {len(steps) - states.count(State.OPEN)} of {counted(len(steps), 'step')}"
+        if old := states.count(State.OLD):
+            count += f", {old} not rechecked"
+        room = width - len("  24 of 24 steps, 24 not rechecked")  # so that the bar keeps its length
+        size, bar = max(min(room // len(steps), _MAX_CELL), 1), Text()
+        for step, state in zip(steps, states, strict=True):
+            cell, _, _, style = _LOOKS[state]
+            if step == self.step and state is State.OPEN:
+                style = "red" if self._is_failing() else "cyan"
+            bar.append(cell * (size - 1) + (" " if size > 2 else cell), style)
+        return [Text(self.checklist.title, "bold"), bar.append(count)]
+
+    def body(self, screens: Screens) -> Text:
+        """Return the chosen view, which may be taller than the screen."""
+        if self.error:
+            return Text(wrap(self.error, screens.width), "red")
+        if self.view is View.STEPS:
+            return self._steps()
+        if self.view is View.CHANGES:
+            return self._changes(screens.width)
+        if self.view is View.TASK and self.step:
+            return highlight(screens.whole_task(self.checklist, self.step))
+        if self.view is View.HINTS and self.hints:
+            return highlight(screens.hint(self.hints, range(self.hints.seen)))
+        return self._result(screens)
+
+    def _status(self) -> Text:
+        """Return the line about the running tests."""
+        if self.message:
+            return Text(self.message, "yellow")
+        if self.latest and (activity := describe_activity(self.latest)):
+            return Text(f"{activity} …", "cyan" if self.is_stale else "dim")
+        if self.is_stale and not self.error:
+            return Text("Running …", "cyan")
+        return Text("Save a file to run the tests again.", "dim")
+
+    def _keys(self) -> list[tuple[str, str]]:
+        """Return the keys that have an effect, with their names."""
+        views = [View.HINTS, View.TASK] * bool(self.step) + [View.STEPS, View.CHANGES]
+        keys = [view.value for view in views]
+        keys += [("b", "browser")] * bool(self.failure) + [("r", "rerun"), ("q", "quit")]
+        if self.view is not View.RESULT:
+            return [*keys, ("Esc", "back")]
+        if self.lessons:
+            return [*keys, ("n", "go on")]
+        return keys + [("n", "next lab")] * self.can_go_on
+
+    def _is_failing(self) -> bool:
+        progress = self.result and self.result.progress
+        return bool(progress and progress.stage is Stage.WRITTEN)
+
+    def _result(self, screens: Screens) -> Text:
+        if self.lessons:
+            unseen = self.lessons.lessons
+            finished = [f"Finished: {s.label}" for s in self.lessons.passed if s not in unseen][:1]
+            return highlight("\n\n".join([*finished, *screens.lessons(self.lessons)]))
+        if self.is_stale and self.latest and self.latest.passed:
+            passed = self.latest.passed
+            return highlight(
+                f"Finished: {passed[0].label if len(passed) == 1 else name_steps(passed)}"
+            )
+        if self.result is None or (self.is_stale and not self.result.progress):
+            return Text()
+        if not self.result.progress:
+            return highlight(screens.ending(self.result, self.following))
+        text = screens.step(self.result)
+        return Text(text, "dim") if self.is_stale else highlight(text)
+
+    def _steps(self) -> Text:
+        steps, rows = self.checklist.steps, []
+        states = self.latest.states if self.latest else [State.OPEN] * len(steps)
+        for step, state in zip(steps, states, strict=True):
+            _, mark, remark, style = _LOOKS[state]
+            if step == self.step and state is State.OPEN:
+                mark, remark, style = ">", "failing" if self._is_failing() else "next", "bold"
+            rows.append(Text(f"{mark} {step.title}{remark and f'  ({remark})'}", style))
+        return Text("\n").join(rows)
+
+    def _changes(self, width: int) -> Text:
+        if self.result is None or (edit := self.result.recent_edit) is None:
+            return Text("You have changed nothing yet.")
+        heading = Text(wrap(f"Your changes {edit.describe() or edit.since}", width), "bold")
+        lines = (
+            f"  {text}" if text[0] in " +-" else f"\n{text}"
+            for text in diff_lines(edit.old, edit.new)
+        )
+        return Text("\n").join([heading, highlight_changes("\n".join(lines))])
+
+
+def highlight_changes(lines: str) -> Text:
+    """Color the places and the changed lines of a difference."""
+    text = Text(lines)
+    for pattern, style in ((r"\S.*", "cyan"), (r"  \+.*", "green"), (r"  -.*", "red")):
+        text.highlight_regex(f"(?m)^{pattern}", style)
+    return text
