@@ -20,7 +20,6 @@ import gc
 import os
 from collections.abc import Callable, Generator, Iterable
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -34,9 +33,11 @@ from autograder.cluster.network_profile import describe_quiet_seed
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.settings import CLOCKS
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
+from autograder.grading import host_fixtures
 from autograder.grading.cluster_fixture import cluster as cluster
 from autograder.grading.cluster_fixture import coroutine_of, is_cluster_test
 from autograder.grading.cluster_runs import run_cluster_test
+from autograder.grading.default_host import HOST_HELP, choose_host
 from autograder.grading.explaining import DeferredExplanations, Hooks
 from autograder.grading.failure_reports import FailureReports
 from autograder.grading.findings import ChargedFindings
@@ -62,8 +63,6 @@ from autograder.grading.sweep.sweeps import CORES_HELP, SEEDS_HELP, Sweeps
 from autograder.grading.task_warnings import TaskWarnings
 from labs.node.hosts.shared_interpreter import DebuggerQuit
 
-_DEFAULT_HOST = "process" if CAN_FORK else "inline"
-
 
 def pytest_addhooks(pluginmanager: pytest.PytestPluginManager) -> None:
     pluginmanager.add_hookspecs(Hooks)
@@ -88,12 +87,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         choices=("virtual", "wall"),
         help="virtual or real time (default: depends on --host)",
     )
-    add(
-        "--host",
-        choices=tuple(CLOCKS),
-        default=_DEFAULT_HOST,
-        help="how to run the nodes (default: process, or inline on a system that cannot fork)",
-    )
+    add("--host", choices=tuple(CLOCKS), help=HOST_HELP)
     add(
         "--sandbox",
         choices=(BEST, *SANDBOX_LEVELS),
@@ -169,6 +163,8 @@ def pytest_configure(config: pytest.Config) -> None:
     if root:  # if $CI is set, pytest's summary would repeat each failure in full
         config.option.force_short_summary = True
         config.pluginmanager.register(Notices(Path(os.path.abspath(root))))
+    choose_host(config)
+    config.pluginmanager.register(host_fixtures)
     if not CAN_FORK:
         config.pluginmanager.register(NoProcesses())
     elif lab_options(config).forked_workers:
@@ -212,10 +208,6 @@ def pytest_pycollect_makemodule(
             return None
         name = f"{GIVEN.name}/{name}"
     return pytest.Module.from_parent(parent, path=module_path, nodeid=name)
-
-
-def pytest_markeval_namespace(config: pytest.Config) -> dict[str, Any]:
-    return {"lab_options": lab_options(config)}  # for the conditions in `suites/support/marks.py`
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:

@@ -12,6 +12,7 @@ from types import FrameType
 
 import pytest
 
+from autograder.base.attached_debugger import is_debugger_attached
 from autograder.base.verdict import AFTER_LOOP
 from autograder.base.wording import counted
 from autograder.cluster.hosts import watchdog
@@ -69,7 +70,8 @@ class _TimerGuard(LoopGuard):
     @staticmethod
     def is_available() -> bool:
         is_main = threading.current_thread() is threading.main_thread()
-        return is_main and hasattr(signal, "setitimer") and InlineHost.loop_guard is None
+        is_needed = InlineHost.loop_guard is None and not is_debugger_attached()
+        return is_main and is_needed and hasattr(signal, "setitimer")
 
     def __enter__(self) -> None:
         InlineHost.loop_guard = self

@@ -9,6 +9,7 @@ from typing import cast
 
 import pytest
 
+from autograder.base.attached_debugger import is_debugger_attached
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.outcome import Outcome
@@ -115,6 +116,8 @@ def _can_replay(runner: Runner, outcome: Outcome) -> bool:
 
 def is_worth_replaying(runner: Runner, outcome: Outcome) -> bool:
     """Return whether a run is a failure within the budget. For a stub, the message is enough."""
+    if runner.settings.host == "inline" and is_debugger_attached():
+        return False  # the replay would stop at the breakpoints again
     is_stub = outcome.failure and outcome.failure.stub
     return (
         _can_replay(runner, outcome) and not is_stub and len(outcome.trace.events) <= REPLAY_EVENTS

@@ -26,6 +26,7 @@ from typing import Any, ClassVar, TypeVar
 
 import msgspec
 
+from autograder.base.attached_debugger import running_debugger
 from autograder.base.catalog import LABS
 from autograder.base.shell import WINDOWS
 from autograder.cluster.errors import NodeFault, Unsupported
@@ -79,7 +80,8 @@ class InlineHost:
         state, outer_folder = random.getstate(), os.getcwd()
         random.seed(seed)  # for the test's own code
         os.chdir(os.path.realpath(folder))
-        self._patches = patches = InterpreterPatches(self._current_node, folder)
+        current = self._current_node if running_debugger() is None else self._node_unless_debugger
+        self._patches = patches = InterpreterPatches(current, folder)
         for module, name, replacement in posix_files.replacements() if WINDOWS else ():
             patches.replace_in_nodes(module, name, replacement)
         patches.replace(load.SourceOnlyLoader, "compiled", {})
@@ -175,6 +177,14 @@ class InlineHost:
     def _current_node(self) -> InlineProcess | None:
         """Return the node that is running in this thread, if any."""
         return self._running if get_ident() == self._thread else None
+
+    def _node_unless_debugger(self) -> InlineProcess | None:
+        """Return the running node, or None while a debugger runs on its stack, which is slow to check.
+
+        An editor's debugger finds variables by their real `id`, and must not advance the node's clock.
+        """
+        node = self._current_node()
+        return None if node is None or in_debugger() else node
 
 
 class _Endless(SystemExit):

@@ -21,6 +21,7 @@ from pathlib import Path
 
 import msgspec
 
+from autograder.base.attached_debugger import running_debugger
 from autograder.cluster.errors import HarnessFault, MachineFault
 from autograder.cluster.hosts import watchdog
 from autograder.cluster.hosts.machine import (
@@ -57,7 +58,7 @@ class Zygote:
         with theirs, ExitStack() as undo, starting_process():
             undo.enter_context(self._link)
             self._process = subprocess.Popen(
-                [*_LAUNCHER, sys.executable, "-sP", "-c", _ENTRY, str(theirs.fileno())],
+                [*_launcher(), sys.executable, "-sP", "-c", _ENTRY, str(theirs.fileno())],
                 pass_fds=[theirs.fileno()],
                 stdin=subprocess.DEVNULL,
                 env=environment(hash_seed),
@@ -151,6 +152,15 @@ class Zygote:
         self._link.close()
         self._process.send_signal(signal.SIGCONT)  # a stopped one would never exit
         self._process.wait()
+
+
+def _launcher() -> tuple[str, ...]:
+    """Return the start of a zygote's command.
+
+    A debugger injects itself into any command that starts with Python. Its threads and its socket cannot
+    work in a zygote, and must not reach a sandbox.
+    """
+    return _LAUNCHER if running_debugger() is None else ("env", *_LAUNCHER)
 
 
 def environment(hash_seed: int) -> dict[str, str]:

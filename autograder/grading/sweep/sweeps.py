@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, TypeVar, cast
 
 import pytest
 
+from autograder.base.attached_debugger import is_debugger_attached
 from autograder.base.verdict import Verdict
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.outcome import Outcome, shortest_failure
@@ -108,7 +109,8 @@ class Sweeps:
         self, runner: Runner, test: Test, seeds: Sequence[int], tally: Tally, progress: Progress
     ) -> None:
         # In real time, parallel runs would slow each other down and change the results.
-        if CAN_FORK and runner.settings.clock == "virtual":
+        # A debugger would stop in several processes at once, or in none.
+        if CAN_FORK and runner.settings.clock == "virtual" and not is_debugger_attached():
             self._run_in_parallel(runner, test, seeds, tally, progress)
         while not tally.is_done:
             position = len(tally.counted)
