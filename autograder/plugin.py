@@ -179,7 +179,8 @@ def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(PlanNotices())
     config.pluginmanager.register(InfiniteLoops())
     config.pluginmanager.register(ChargedFindings())
-    config.pluginmanager.register(DeferredExplanations())  # runs after the findings are charged
+    # This one runs after the findings are charged.
+    config.pluginmanager.register(DeferredExplanations(), DeferredExplanations.NAME)
     config.pluginmanager.register(Sweeps(config), Sweeps.NAME)
 
 
