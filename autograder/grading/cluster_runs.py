@@ -96,6 +96,26 @@ def run_cluster_test(item: pytest.Function) -> None:
         sweeps_of(item.config).discard(item)
         item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
         fail(item, verdict, verdict.evidence)
+    _attach_properties(session, item, outcomes, verdict, reported)
+    if reported.verdict is Verdict.FAIL and can_defer(item):
+        item.user_properties.append(
+            (DEFERRED_PROPERTY, is_worth_replaying(session.runner, reported))
+        )
+    elif reported.verdict is Verdict.FAIL:
+        item.config.hook.pytest_before_explaining(verdict=verdict)
+        if plan is None:
+            verdict, reported, plan = _minimize(session, item, test, verdict, reported)
+    _report(item, test, verdict, reported, plan)
+
+
+def _attach_properties(
+    session: SuiteSession,
+    item: pytest.Function,
+    outcomes: list[Outcome],
+    verdict: TestVerdict,
+    reported: Outcome,
+) -> None:
+    """Attach the facts about a test's runs that other plugins read from its report."""
     attach_advice(item, outcomes)
     attach_warning(item, outcomes, lambda seed: session.command(item, seed, None))
     if any(outcome.trace.events for outcome in outcomes):
@@ -104,13 +124,6 @@ def run_cluster_test(item: pytest.Function) -> None:
         item.user_properties.append((BINDING_PROPERTY, True))
     if reported.is_stuck:
         item.user_properties.append((STUCK_PROPERTY, True))
-    if reported.verdict is Verdict.FAIL and can_defer(item):
-        item.user_properties.append(
-            (DEFERRED_PROPERTY, is_worth_replaying(session.runner, reported))
-        )
-    elif reported.verdict is Verdict.FAIL and plan is None:
-        verdict, reported, plan = _minimize(session, item, test, verdict, reported)
-    _report(item, test, verdict, reported, plan)
 
 
 def _deciding_run(item: pytest.Function, outcomes: list[Outcome]) -> Outcome:

@@ -28,7 +28,11 @@ _IN_BROWSER = sys.platform == "emscripten"
 
 
 class Hooks:
-    """The specification of this plugin's hook."""
+    """The specification of the hooks around an explanation."""
+
+    @pytest.hookspec
+    def pytest_before_explaining(self, verdict: TestVerdict) -> None:
+        """Process a failure that is about to be minimized and replayed, before its report is logged."""
 
     @pytest.hookspec
     def pytest_minimized_report(self, report: pytest.TestReport) -> None:

@@ -73,6 +73,13 @@ class Rule(NamedTuple):
         return "\n\n".join(first), "\n\n".join(rest)
 
 
+def own_hints(text: str) -> list[tuple[str, str]]:
+    """Return the title and the text of each hint in the hints file of an instructor's own lab."""
+    start, *sections = re.split(r"^## ", text, flags=re.MULTILINE)
+    hints = (section.partition("\n") for section in sections)
+    return [(title, body.strip()) for title, _, body in hints] or [("Hints", start)]
+
+
 def section_title(heading: str) -> str:
     """Return the name by which tests cite a section."""
     return _NUMBER.sub("", heading)

@@ -10,29 +10,37 @@ import time
 from pathlib import Path
 
 from autograder.base.catalog import LABS, REPOSITORY
+from autograder.base.project import ENTRY_MODULE
 from tests.bench.commands import Cost, run_module
 from tests.bench.results import Row, at_most, ratio
 from tests.helpers import write_root
-from tests.steps.programs import step_files, write_program
+from tests.steps.programs import write_program
 from tests.terminal import IDLE, Terminal
 
-# A small and a large step of each lab.
-STEPS = (
-    ("kv", "1"),
-    ("kv", "2"),
-    ("raft", "3A.2"),
-    ("raft", "3C.4"),
-    ("shards", "3"),
-    ("shards", "12"),
+STEPS = (  # a small and a large step of each lab, with a usual mistake
+    ("kv", "1", "await_before_the_write"),
+    ("kv", "2", "retry_with_a_newer_version"),
+    ("raft", "3A.2", "decides_before_the_term"),
+    ("raft", "3B.9", "goes_back_one_entry"),
+    ("shards", "3", "handler_installs"),
+    ("shards", "12", "clerk_gives_up"),
 )
-_PYTEST = "pytest", "-p", "no:cacheprovider"
+# The development tools have pytest plugins, which a student lacks and which would flatter the ratios.
+_PYTEST = (
+    "pytest",
+    "-p",
+    "no:cacheprovider",
+    "--disable-plugin-autoload",
+    "-p",
+    Path(ENTRY_MODULE).stem,
+)
 _THINKING = 3.0  # seconds between a result and the next save
 
 
 def measure(quick: bool) -> list[Row]:
-    """Measure each step with its first usual mistake; with `quick`, one step in one round."""
+    """Measure each step and a finished Raft; with `quick`, one step in one round."""
     steps, rounds = (STEPS[:1], 1) if quick else (STEPS, 5)
-    rows = [row for lab, step in steps for row in _failing_step(lab, step, rounds)]
+    rows = [row for each in steps for row in _failing_step(*each, rounds)]
     return rows if quick else rows + _finished_raft(3)
 
 
@@ -41,9 +49,8 @@ def _edit(directory: Path) -> None:
         file.write("# an edit\n")
 
 
-def _failing_step(lab: str, step: str, rounds: int) -> list[Row]:
+def _failing_step(lab: str, step: str, mistake: str, rounds: int) -> list[Row]:
     with tempfile.TemporaryDirectory(prefix="next-") as name:
-        mistake = next(iter(step_files(lab)[step].mistakes))
         directory = write_program(lab, step, Path(name, "labs"), mistake) / lab
         screen = run_module("autograder", "next", directory, code=1).output
         if f"step {step} " not in screen or not (
@@ -65,7 +72,7 @@ def _failing_step(lab: str, step: str, rounds: int) -> list[Row]:
 
 
 def _save_to_result(directory: Path) -> float:
-    """Return the real time from a save, which may interrupt a recheck, until the new result is drawn."""
+    """Return the real time from a save, which may interrupt a recheck, until the new verdict is drawn."""
     with Terminal(directory) as terminal:
         settled = f"{IDLE}|Rechecking|Checking the rest"
         terminal.wait_for(settled)
@@ -75,7 +82,7 @@ def _save_to_result(directory: Path) -> float:
         started = time.perf_counter()
         _edit(directory)
         terminal.wait_for("Running")
-        terminal.wait_for(settled)
+        terminal.wait_for(f"{settled}|Replaying the failure")
         seconds = time.perf_counter() - started
         terminal.press("q")
         terminal.wait_for_exit()

@@ -151,7 +151,13 @@ def test_edit_of_an_imported_lab_makes_results_old(student):
 
 def test_lessons_are_shown_once(student):
     assert [step.name for step in student.next(f"fails({THIRD})").lessons] == ["2"]
-    assert student.next("done").lessons == []
+    assert student.next().lessons == []
+
+
+def test_lesson_waits_for_the_fix_of_an_earlier_step(student):
+    student.next(f"fails({SECOND})")
+    assert student.next(f"rare({FIRST})").lessons == []
+    assert [step.name for step in student.next("done").lessons] == ["3"]
 
 
 def test_save_during_a_run_records_nothing_for_the_old_code(student):

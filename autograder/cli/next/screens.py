@@ -43,7 +43,7 @@ from autograder.report.wrapping import LABEL_WIDTH, format_fields, wrap, wrap_fi
 
 _MAX_WIDTH = 100  # of a task's text
 _MAX_NOTICES, _MAX_FRAMES = 2, 4
-_KEPT_SEED = "It fails on a fresh seed, as it could in grading. That seed is kept until it passes."
+_KEPT_SEED = "It was found on a fresh seed, as in grading. That seed is kept until it passes."
 _OLD = "Passed with older code or tests, and not run again:"
 _STUB_LINE = "`raise NotImplementedError`"
 _SUBMIT = "Nothing has been submitted. Unless your course asks for something else, upload a zip:"
@@ -105,6 +105,11 @@ class Screens:
         return step_report(
             lab.name, heading, progress, standing.advice, self.width, closing, extra, self.rows
         ).rstrip()
+
+    def finished_line(self, standing: Standing) -> str:
+        """Name the steps that the newest code has finished, except for its lessons, or return ""."""
+        steps = [step for step in standing.passed if step not in standing.lessons]
+        return "".join(self._list("Finished:", steps, standing.checklist))
 
     def lessons(self, standing: Standing) -> list[str]:
         """Return the task of each step that has passed without new code."""
@@ -315,6 +320,7 @@ def describe_activity(standing: Standing) -> str:
     count = f"{activity.done} of {counted(activity.total, 'test')} done"
     return {
         Task.REPEAT: f"Running {activity.test}",
+        Task.EXPLAIN: "Replaying the failure to find its code",
         Task.STEP: f"Running step {activity.step.name}: {count}",
         Task.REST: f"Checking the rest of step {activity.step.name}: {count}",
         Task.RECHECK: f"Rechecking earlier steps, at {activity.step.name}: {count}",

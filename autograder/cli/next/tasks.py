@@ -14,7 +14,7 @@ from autograder.base.shell import quote_path, relative_path
 from autograder.base.steps import Mode, Step
 from autograder.course.stubs.excerpts import split_rule
 from autograder.course.stubs.guidance import guidance_in
-from autograder.grading.handout_rules import HINTS_FILE, Rule, rules_in
+from autograder.grading.handout_rules import HINTS_FILE, Rule, own_hints, rules_in
 from autograder.grading.notebook.file_sync import read_text
 from autograder.grading.progress.memory import CACHE_DIR
 
@@ -70,12 +70,11 @@ class Hints:
 
     def __init__(self, root: Path, lab: Lab, step: Step) -> None:
         self.step = step
-        sections = read_text(root / lab.name / HINTS_FILE) or ""
-        section = sections.partition(f"\n## {step.title}\n")[2].partition("\n## ")[0]
-        found = ((html.unescape(title), text.strip()) for title, text in _HINT.findall(section))
         self.has_approach = _approach_mode(root, lab, step) == "design"
         self.texts = [(_APPROACH_HINT, step.approach)] * self.has_approach
-        self.texts += (hint for hint in found if hint[0] != _APPROACH_HINT)
+        if file := read_text(root / lab.name / HINTS_FILE):
+            self.texts += own_hints(file) if lab.directory else _folded_hints(file, step)
+        self._key = "" if lab.directory else step.name  # an own lab's steps share their hints
         self._path = root / lab.name / CACHE_DIR / "hints.json"
         try:
             self._counts = msgspec.json.decode(self._path.read_bytes(), type=dict[str, int])
@@ -85,15 +84,21 @@ class Hints:
     @property
     def seen(self) -> int:
         """The number of hints that have been shown."""
-        return min(max(self._counts.get(self.step.name, 0), 0), len(self.texts))
+        return min(max(self._counts.get(self._key, 0), 0), len(self.texts))
 
     def reveal(self) -> range:
         """Return the index of the next hint or, after the last one, the indexes of all."""
         seen = self.seen
         if seen == len(self.texts):
             return range(seen)
-        self._counts[self.step.name] = seen + 1
+        self._counts[self._key] = seen + 1
         with suppress(OSError):
             self._path.parent.mkdir(exist_ok=True)
             self._path.write_bytes(msgspec.json.encode(self._counts))
         return range(seen, seen + 1)
+
+
+def _folded_hints(file: str, step: Step) -> list[tuple[str, str]]:
+    section = file.partition(f"\n## {step.title}\n")[2].partition("\n## ")[0]
+    hints = ((html.unescape(title), text.strip()) for title, text in _HINT.findall(section))
+    return [hint for hint in hints if hint[0] != _APPROACH_HINT]

@@ -16,12 +16,13 @@ from autograder.cli.next.screens import Screens, describe_activity, highlight
 from autograder.cli.next.tasks import Hints
 from autograder.grading.progress.changes import diff_lines
 from autograder.grading.progress.checklist import Checklist
-from autograder.grading.progress.standing import Standing, State
-from autograder.report.progress import Stage, name_steps
+from autograder.grading.progress.standing import Standing, State, Task
+from autograder.report.progress import Stage
 from autograder.report.wrapping import wrap
 
 FRAME_ROWS = 4  # the title, the bar, the status and the keys
 _MAX_CELL = 8  # columns of the bar for one step
+_FINISHING = "Grading uses other seeds than the tests so far, so every test now runs on fresh ones."
 _LOOKS = {  # a step's cell in the bar, its mark and remark in the list, and their color
     State.PASSED: ("█", "✓", "", "green"),
     State.OLD: ("▒", "~", "passed with older code or tests", "yellow"),
@@ -46,7 +47,7 @@ class Display:
     Attributes:
         following: The lab after this one.
         latest: The newest standing.
-        result: The newest settled standing.
+        result: The newest standing that has a failure or is settled.
         is_stale: Whether the code has been saved since that one.
         lessons: A standing whose lessons the student has yet to dismiss.
         message: A remark that replaces the status until the next key or save.
@@ -86,7 +87,7 @@ class Display:
 
     def begin_run(self) -> None:
         """Mark the result as stale, and return to it."""
-        self.view, self.is_stale, self.lessons = View.RESULT, True, None
+        self.view, self.is_stale = View.RESULT, True
         self.message = self.error = ""
         if self.latest:  # the new code has passed nothing yet
             states = [State.OLD if each is State.PASSED else each for each in self.latest.states]
@@ -95,14 +96,16 @@ class Display:
     def update(self, standing: Standing) -> bool:
         """Take a new standing. Return whether it has another failure to show, which closes any view."""
         self.latest = standing
-        if standing.activity:
+        if standing.activity and not standing.progress:
             return False
         before, now = (each and each.shown and each.shown.name for each in (self.result, standing))
         is_news = before != now and not self.is_stale
+        is_fresh = is_news or self.is_stale
         self.result, self.is_stale = standing, False
         if is_news:
             self.view = View.RESULT
-        self.lessons = standing if standing.lessons else self.lessons
+        if standing.lessons or (is_fresh and self._is_failing()):
+            self.lessons = standing if standing.lessons else None
         return is_news
 
     def fail(self, reason: str) -> None:
@@ -122,12 +125,11 @@ class Display:
 
     def body_inputs(self) -> object:
         """Return a value that changes whenever `body` would."""
-        latest = self.latest and (
-            self.latest.passed,
-            self.view is View.STEPS and self.latest.states,
-        )
-        hints = self.hints and self.hints.seen
-        return self.view, self.result, self.lessons, self.is_stale, self.error, latest, hints
+        passed = self.latest and self.latest.passed
+        states = self.latest and self.view is View.STEPS and self.latest.states
+        running = self.is_stale, self._is_finishing(), passed, states
+        hints = self.hints and (self.hints.step, self.hints.seen)
+        return self.view, self.result, self.lessons, self.error, running, hints
 
     def _header(self, width: int) -> list[Text]:
         """Return the title, and the bar with a cell for each step."""
@@ -163,6 +165,8 @@ class Display:
         """Return the line about the running tests."""
         if self.message:
             return Text(self.message, "yellow")
+        if self.lessons and not self.is_stale:
+            return Text("Press n to go on.", "bold")
         if self.latest and (activity := describe_activity(self.latest)):
             return Text(f"{activity} …", "cyan" if self.is_stale else "dim")
         if self.is_stale and not self.error:
@@ -184,16 +188,17 @@ class Display:
         progress = self.result and self.result.progress
         return bool(progress and progress.stage is Stage.WRITTEN)
 
+    def _is_finishing(self) -> bool:
+        activity = self.latest and self.latest.activity
+        return bool(activity and activity.task is Task.SEARCH)
+
     def _result(self, screens: Screens) -> Text:
         if self.lessons:
-            unseen = self.lessons.lessons
-            finished = [f"Finished: {s.label}" for s in self.lessons.passed if s not in unseen][:1]
-            return highlight("\n\n".join([*finished, *screens.lessons(self.lessons)]))
-        if self.is_stale and self.latest and self.latest.passed:
-            passed = self.latest.passed
-            return highlight(
-                f"Finished: {passed[0].label if len(passed) == 1 else name_steps(passed)}"
-            )
+            parts = screens.finished_line(self.lessons), *screens.lessons(self.lessons)
+            return highlight("\n\n".join(filter(None, parts)))
+        if self.is_stale and self.latest and (self.latest.passed or self._is_finishing()):
+            lines = [screens.finished_line(self.latest), _FINISHING * self._is_finishing()]
+            return highlight(wrap("\n".join(filter(None, lines)), screens.width))
         if self.result is None or (self.is_stale and not self.result.progress):
             return Text()
         if not self.result.progress:

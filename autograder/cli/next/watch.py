@@ -37,6 +37,7 @@ from autograder.grading.sources import read_program
 from autograder.report.wrapping import format_fields
 
 _OPEN_BROWSER = "import sys, webbrowser; webbrowser.open(sys.argv[1])"
+_PREVIEW = 0.08  # seconds
 _ENDING_SIGNALS = () if WINDOWS else (signal.SIGHUP, signal.SIGTERM)
 
 
@@ -50,6 +51,7 @@ class Watch:
         self._layout: tuple[object, list[Text]] = None, []  # the body's rows, and their inputs
         self._top = 0  # the first of them that is visible
         self._runs: Runs
+        self._preview: asyncio.TimerHandle | None = None
         control = FormattedTextControl(self._draw, show_cursor=False)
         self._app = Application[None](Layout(Window(control)), full_screen=True)
         self._app.key_bindings = self._bindings()
@@ -104,11 +106,24 @@ class Watch:
         self._app.invalidate()
 
     def _rerun(self, forgets: bool = False) -> None:
+        self._cancel_preview()
         self._runs.restart(forgets)
         self._display.begin_run()
         self._top = 0
 
     def _on_standing(self, standing: Standing) -> None:
+        """Show a standing. A failure briefly waits for its code, so that the screen does not flicker."""
+        self._cancel_preview()
+        if standing.activity and standing.progress:
+            self._preview = asyncio.get_running_loop().call_later(_PREVIEW, self._update, standing)
+        else:
+            self._update(standing)
+
+    def _cancel_preview(self) -> None:
+        if self._preview:
+            self._preview.cancel()
+
+    def _update(self, standing: Standing) -> None:
         if self._display.update(standing):
             self._top = 0
         self._app.invalidate()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import inspect
-import re
 from collections.abc import Iterator
 
 from autograder.base.catalog import Lab
@@ -11,7 +10,7 @@ from autograder.course.authoring.source import HANDOUT
 from autograder.course.stubs.myst import PageCell
 from autograder.course.stubs.notebook import build_plain_notebook
 from autograder.course.stubs.steps import fold
-from autograder.grading.handout_rules import HINTS_FILE
+from autograder.grading.handout_rules import HINTS_FILE, own_hints
 from autograder.grading.tests import tests_of
 
 _SETUP_TEXT = """\
@@ -42,9 +41,7 @@ def build_notebook(lab: Lab) -> bytes:
 def _hints(lab: Lab) -> Iterator[PageCell]:
     """Yield a cell in which each section of the hints file is folded, if the lab has that file."""
     if (file := lab.given_dir / HINTS_FILE).is_file():
-        start, *sections = re.split(r"^## ", file.read_text("utf-8"), flags=re.MULTILINE)
-        hints = (section.partition("\n") for section in sections)
-        folded = [fold(title, text.strip()) for title, _, text in hints] or [fold("Hints", start)]
+        folded = [fold(title, text) for title, text in own_hints(file.read_text("utf-8"))]
         yield _text("\n\n".join(["## Hints", *folded]))
 
 

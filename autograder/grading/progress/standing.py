@@ -27,6 +27,7 @@ class Task(enum.Enum):
     """The reason why tests are running."""
 
     REPEAT = enum.auto()
+    EXPLAIN = enum.auto()
     STEP = enum.auto()
     REST = enum.auto()
     RECHECK = enum.auto()
@@ -54,7 +55,7 @@ class Standing:
         verdicts: The verdicts on the present code, by test.
         advice: Their warnings about lines of the student's code.
         rounds: The number of rounds of fresh seeds that have passed.
-        progress: The first unfinished step, or None if a settled checklist is finished.
+        progress: The first unfinished step, or None if that is not known yet or all are finished.
         lessons: The steps that passed without new code, and that the student has yet to see.
         edit: The changes since the shown test, or else the step before it, passed.
         recent_edit: The same or, if there is none, the changes since an earlier moment.

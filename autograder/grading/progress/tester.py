@@ -28,7 +28,8 @@ Receiver = Callable[[TestVerdict, Sequence[str]], None]  # of each verdict, with
 class Job:
     """The names of some tests of the request's one lab, and more options for pytest.
 
-    A failure is minimized and replayed only if its test is the whole job.
+    A failure is minimized and replayed only if its test is the whole job. That can take seconds, so
+    its verdict is then passed on both before and afterward.
     """
 
     request: GradingRequest
@@ -96,6 +97,9 @@ class _Batches:
         if config.option.collectonly:
             self._batches = []
             suite_session(config).runner.sandbox()  # waits for the zygotes
+
+    def pytest_before_explaining(self, verdict: TestVerdict) -> None:
+        self._receive(weighted(self._lab, verdict), [])
 
     @pytest.hookimpl(trylast=True)  # after the collector
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:

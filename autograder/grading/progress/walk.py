@@ -64,7 +64,6 @@ class Walk:
         self._memory, self._tester, self._notify = memory, tester, notify
         self._steps, self._record = memory.checklist.steps, memory.record
         self._was_open = [step for step in self._steps if memory.is_open(step)]
-        self._first = next((step for step in self._steps if step.name == memory.stop), None)
         self._seconds = 0.0  # that tests have taken on fresh seeds
         self._is_idle = False
 
@@ -127,7 +126,7 @@ class Walk:
             run = visit.test, shown.verdict.seed
             runs = {run: ""} | runs | {run: shown.verdict.plan}
         for (name, seed), plan in runs.items():
-            if failure := self._repeat(name, seed, plan):
+            if failure := self._repeat(step, name, seed, plan):
                 return not is_stub(failure) or name in self._record.seeds
             if self._record.seeds.get(name) == seed:
                 del self._record.seeds[name]
@@ -184,7 +183,7 @@ class Walk:
                 self._announce(Activity(task, step, total - len(pending), total))
 
         def receive(verdict: TestVerdict, advice: Sequence[str]) -> None:
-            pending.remove(verdict.name)
+            pending.discard(verdict.name)
             self._seconds += verdict.real_seconds if round else 0.0
             # An earlier test may reach a stub of the step that the student is in the middle of.
             if not (task is Task.RECHECK and is_stub(verdict)) and not self._memory.is_edited():
@@ -195,20 +194,22 @@ class Walk:
         self._execute(replace(job, request=request), receive)
         return True
 
-    def _repeat(self, name: str, seed: int, plan: str = "") -> TestVerdict | None:
+    def _repeat(self, step: Step, name: str, seed: int, plan: str = "") -> TestVerdict | None:
         """Run a test on one seed. Record and return its verdict only if it fails, with its explanation."""
-        step = next(step for step in self._steps if name in step.tests)
-        self._announce(Activity(Task.REPEAT, step, test=name))
-        verdict, advice = self._run_alone(repeat_job(self._memory, name, seed, plan))
-        if not has_failure(verdict):
-            return None
-        self._memory.add(verdict, advice)
-        return verdict
+        memory, failures = self._memory, []
 
-    def _run_alone(self, job: Job) -> tuple[TestVerdict, Sequence[str]]:
-        results: list[tuple[TestVerdict, Sequence[str]]] = []
-        self._execute(job, lambda verdict, advice: results.append((verdict, advice)))
-        return results[0]
+        def receive(verdict: TestVerdict, advice: Sequence[str]) -> None:
+            if has_failure(verdict) and not memory.is_edited():
+                memory.add(verdict, advice)
+                failures.append(verdict)
+                progress = progress_at(memory, step, memory.verdicts())
+                if progress and _repeats(verdict) and not self._lessons():
+                    activity = Activity(Task.EXPLAIN, step)
+                    self._announce(activity, replace(progress, first=name))
+
+        self._announce(Activity(Task.REPEAT, step, test=name))
+        self._execute(repeat_job(memory, name, seed, plan), receive)
+        return failures[-1] if failures else None
 
     def _execute(self, job: Job, receive: Receiver) -> None:
         self._tester.run(job, receive)
@@ -247,7 +248,7 @@ class Walk:
         test = next(broken, failed[0])
         is_explained = test.excerpt or test.state or progress.stage is Stage.UNWRITTEN
         if _repeats(test) and not (is_explained or test.infinite_loop or is_load_error(test)):
-            self._repeat(test.name, test.seed)
+            self._repeat(step, test.name, test.seed)
         progress = progress_at(memory, step, memory.verdicts())
         return progress and replace(progress, first=test.name)
 
@@ -265,26 +266,28 @@ class Walk:
         with overlay(self._memory.files, old) as files:
             request = repeat_job(self._memory, test.name, test.seed).request
             job = Job(replace(request, root=files, minimize=0), [[test.name]])
-            if not has_failure(self._run_alone(job)[0]):
-                return True
-        del self._record.passes[test.name]
-        return False
+            verdicts: list[TestVerdict] = []
+            self._execute(job, lambda verdict, advice: verdicts.append(verdict))
+        if is_older := any(map(has_failure, verdicts)):
+            del self._record.passes[test.name]
+        return not is_older
 
     def _passed(self) -> list[Step]:
         """Return the steps that were open when this walk began, and have passed."""
         return [step for step in self._was_open if not self._memory.is_open(step)]
 
     def _lessons(self) -> list[Step]:
-        """Return the steps after the student's that have passed unseen, because they need no new code."""
-        passed = self._passed()
-        if self._first not in passed:
-            return []
-        later = passed[passed.index(self._first) + 1 :]
-        unwritten = takewhile(lambda step: not step.stubs, later)
-        return [step for step in unwritten if step.name not in self._record.visits]
+        """Return the steps after the last shown one that have passed although they have no stubs.
 
-    def _announce(self, activity: Activity) -> None:
-        self._notify(replace(standing_of(self._memory, self._passed()), activity=activity))
+        They wait while an earlier step fails.
+        """
+        seen = [n for n, step in enumerate(self._steps) if step.name in self._record.visits]
+        passed = [*takewhile(lambda step: not self._memory.is_open(step), self._steps)]
+        return [*takewhile(lambda step: not step.stubs, passed[seen[-1] + 1 :])] if seen else []
+
+    def _announce(self, activity: Activity, progress: Progress | None = None) -> None:
+        standing = standing_of(self._memory, self._passed(), progress)
+        self._notify(replace(standing, activity=activity))
 
 
 def _repeats(test: TestVerdict) -> bool:
