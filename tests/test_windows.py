@@ -16,6 +16,7 @@ from autograder.base import shell
 from autograder.base.catalog import REPOSITORY
 from autograder.cli import grade, grade_sandbox
 from autograder.cluster.hosts import posix_files
+from tests.steps.programs import write_program
 
 # Runs the module in `sys.argv[1]`. Setting `os.name` would break pathlib, so the two flags are set.
 WITHOUT_POSIX = """
@@ -64,6 +65,13 @@ def test_tests_that_need_processes_are_undecided_and_named(tmp_path: Path) -> No
     assert f"Not run in exactly_once: {', '.join(test['name'] for test in others)}." in output
     assert "Practice grade" in output
     assert "internal error" not in output
+
+
+@pytest.mark.slow
+def test_next_goes_past_the_tests_that_cannot_run(tmp_path: Path) -> None:
+    code, output = on_windows("autograder", "next", write_program("kv", "2", tmp_path) / "kv")
+    assert code == 0, output
+    assert "Not run in kv: test_memory_of_many_clients" in output
 
 
 @pytest.mark.slow

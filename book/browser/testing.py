@@ -34,6 +34,7 @@ from autograder.grading.node_states import NOT_RECORDED
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
 from autograder.grading.progress.changes import Files
+from autograder.grading.source_warnings import find_notices
 from autograder.grading.tests import sum_up
 from autograder.report.code_text import excerpt_of
 from autograder.report.diagram_files import figures_in
@@ -92,6 +93,8 @@ def run_tests(request_json: str, files: Files, solutions: Path, send: Send) -> N
     if request.source:
         _send_source(request, send)
         return
+    for notice in find_notices(solutions, [request.lab]):
+        send("advice", notice)
     with tempfile.TemporaryDirectory() as figures:
         checks = Checks(
             str(solutions), request.lab, request.part, figures, "labs", 1, request.names, seed,

@@ -1,5 +1,6 @@
 """The order of `autograder next`'s runs, and its memory, with a scripted tester in place of the suites."""
 
+import shutil
 from dataclasses import replace
 
 import pytest
@@ -180,3 +181,9 @@ def test_record_keeps_only_the_versions_that_it_needs(student):
 def test_unwritable_cache_only_costs_time(tmp_path):
     student = Student(write_root(tmp_path, {"lock/__pycache__": ""}))
     assert student.next(f"fails({SECOND})").shown.name == SECOND
+
+
+def test_copy_of_a_directory_has_passed_nothing(student, tmp_path_factory):
+    student.next("done")
+    copy = shutil.copytree(student.root, tmp_path_factory.mktemp("other") / "labs")
+    assert Memory(CHECKLIST, student.root).rounds() > Memory(CHECKLIST, copy).rounds() == 0

@@ -97,13 +97,13 @@ class Screens:
             head += [*self._failing(standing, step), *unfinished_lines(progress)]
         extra = {"changed": standing.edit.describe() if standing.edit else ""}
         if self.is_live:  # the last rows may be out of view
-            head, closing = [*notices, *head], ""
+            head, closing, rows = [*notices, *head], "", self.rows + 2  # so may the other problems
             extra |= dict.fromkeys(("test", "repeat", "at fault"), "")
         else:
-            closing = "\n".join([self._failure_fields(standing, step), *notices])
+            closing, rows = "\n".join([self._failure_fields(standing, step), *notices]), self.rows
         heading = "\n".join(head)
         return step_report(
-            lab.name, heading, progress, standing.advice, self.width, closing, extra, self.rows
+            lab.name, heading, progress, standing.advice, self.width, closing, extra, rows
         ).rstrip()
 
     def finished_line(self, standing: Standing) -> str:

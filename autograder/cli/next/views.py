@@ -119,8 +119,12 @@ class Display:
         more = f"{'  ↑' * bool(top)}{f'  ↓ {below} more' * (below > 0)}"
         status = self._status()
         status.truncate(width - len(more), overflow="ellipsis", pad=True)
-        keys = (Text.assemble((key, "bold"), (f" {name}", "dim")) for key, name in self._keys())
-        footer = [status.append(more, "bold not dim"), Text("  ").join(keys)]
+        keys = Text("  ").join(
+            Text.assemble((k, "bold"), (f" {n}", "dim")) for k, n in self._keys()
+        )
+        if len(keys) > width:
+            keys = Text(f"Keys: {' '.join(key for key, _ in self._keys())}", "bold")
+        footer = [status.append(more, "bold not dim"), keys]
         return [*self._header(width), *visible, *[Text()] * (room - len(visible)), *footer]
 
     def body_inputs(self) -> object:

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import functools
 import hashlib
+import os
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -61,6 +62,7 @@ class Record(msgspec.Struct):
     """The stored data. A version of the student's code is named by its digest.
 
     Attributes:
+        place: The digest of the solution directory's path, so that a copy starts afresh.
         results: The latest result of each test.
         passes: The version with which each test last passed.
         finished: The version with which each step first passed.
@@ -73,6 +75,7 @@ class Record(msgspec.Struct):
         texts: The text for each of those digests.
     """
 
+    place: str
     results: dict[str, Result] = {}
     passes: dict[str, str] = {}
     finished: dict[str, str] = {}
@@ -101,10 +104,10 @@ class Memory:
         self.code = _digest(msgspec.json.encode(self.program, order="sorted"))
         self.stubs = find_stubs(self.files, checklist.lab.files)
         self._path = root / checklist.lab.name / CACHE_DIR / "progress.json"
-        try:
-            self.record = msgspec.json.decode(self._path.read_bytes(), type=Record)
-        except (OSError, ValueError):
-            self.record = Record()
+        self.record = Record(_digest(os.fsencode(os.path.realpath(root))))
+        with suppress(OSError, ValueError):
+            stored = msgspec.json.decode(self._path.read_bytes(), type=Record)
+            self.record = stored if stored.place == self.record.place else self.record
         self._forget_restarted_steps()
 
     @functools.cached_property

@@ -15,14 +15,15 @@ import pytest
 
 from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.base.verdict import TestVerdict, Verdict
-from autograder.grading.notebook import check_run, live_checks
 from autograder.grading.child_process import RunnerCrashed
+from autograder.grading.notebook import check_run, live_checks
 from autograder.grading.notebook.check_run import RunnerProcess
 from autograder.grading.notebook.display import Failure, ResultsTable, TextScreen
 from autograder.grading.notebook.events import Checks, Decided, Event
 from autograder.grading.notebook.runner import SelectionError, select_tests
 from autograder.notebook import check
 from tests.helpers import write_root
+from tests.steps.programs import program
 
 LAB = LABS["lock"]
 SOLUTIONS = REPOSITORY / "solutions"
@@ -101,6 +102,26 @@ def test_a_stub_fails_with_one_line(
 
 
 @pytest.mark.slow
+def test_a_failure_quotes_the_edit_since_its_pass_and_names_a_misspelling(tmp_path):
+    def run_check(code):
+        write_root(tmp_path, {"lock/lock.py": code})
+        request = Checks(str(tmp_path), "lock", "acquire_and_release", "", "..", 1, output=True)
+        run = check_run.CheckRun(request)
+        run.execute(TextScreen(run.table))
+        return run
+
+    code = program("lock", "1")["lock/lock.py"]
+    code = code.replace("str(uuid4())", "str(uuid4()); self.version = 0")
+    assert not run_check(code).table.failed
+    run = run_check(code.replace("self.version = version + 1", "self.verison = version + 1"))
+    failure = run.details("test_acquire_and_release")
+    for text in (failure.words, failure.html):
+        assert text.index("This test passed before this edit:") < text.index("observed")
+        assert "since this test passed: Lock.acquire in lock/lock.py" in text
+    assert "assigns `verison`, which is never read" in repr(run.table)
+
+
+@pytest.mark.slow
 def test_a_pass_shows_advice_once_and_no_unreached_rules(tmp_path):
     code = (SOLUTIONS / "lock/lock.py").read_text().replace("await asyncio.sleep", "time.sleep")
     write_root(tmp_path, {"lock/lock.py": f"{code}\nimport time"})
@@ -160,7 +181,7 @@ def test_seeds_and_the_output_of_a_cell_that_was_never_run(tmp_path, monkeypatch
     assert "drew" in capsys.readouterr().out
     with pytest.raises(live_checks.ChecksFailed, match="AssertionError"):
         check("lock", "acquire_and_release", seed=1, seeds=30)
-    assert os.listdir("lock") == ["mine.ipynb"]
+    assert sorted(os.listdir("lock")) == ["__pycache__", "mine.ipynb"]
 
 
 @pytest.mark.parametrize("seeds", [{"seeds": 0}, {"seeds": [1, 2]}, {"seed": "7"}, {"seed": 1.5}])

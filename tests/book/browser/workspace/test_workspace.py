@@ -264,6 +264,10 @@ def _advice_appears_once_on_a_pass(tab):
     assert tab.text("#tests-pane").count("time.sleep()") == 1
     tab.page.locator("#advice button").click()
     tab.select_line()
+    tab.page.keyboard.insert_text(f"self.last_echo = 1; self.lastEcho = self.last_echo; {ECHO}")
+    assert tab.run() == PASSED
+    assert "Did you mean" in tab.text("#advice")
+    tab.select_line()
     tab.page.keyboard.insert_text(ECHO)
     assert tab.run() == PASSED
     assert tab.text("#advice") == ""
