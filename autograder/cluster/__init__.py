@@ -14,7 +14,7 @@ delays the last input by up to five turns of the event loop in half of the steps
 the known races between tasks, so scripted tests choose this *gap* with `Cluster.one_step`.
 
 A program that uses only the node library's primitives has the same run on every supported Python, as
-tests/golden checks. Others may not, because asyncio's `wait_for` and `as_completed` order their tasks
+tests/golden checks. Others may not, because asyncio's `wait_for` orders its tasks
 differently in 3.11 and 3.12, and Pyodide's 32-bit hashes order some sets differently.
 """
 

@@ -31,6 +31,7 @@ from types import FrameType, FunctionType, ModuleType
 from typing import Any, Protocol, cast
 
 from labs.node.errors import UsageError
+from labs.node.hosts import task_order
 from labs.node.hosts.virtual_loop import (
     NO_PROCESSES,
     NO_SECOND_LOOP,
@@ -141,7 +142,7 @@ def like_builtin(owner: object, value: object) -> object:
 
 
 def install(process: NodeProcess, patch: Patch = setattr) -> None:
-    """Patch randomness, process IDs, directory listings and the warning about a forgotten `await`."""
+    """Patch randomness, process IDs, the order of files and tasks, and the warning about a lost `await`."""
 
     def report_unawaited(coroutine: object) -> None:
         process.report_unawaited(coroutine)
@@ -150,6 +151,8 @@ def install(process: NodeProcess, patch: Patch = setattr) -> None:
     patch(os, "getpid", lambda: process.pid)  # programs build names from it
     patch(os, "getppid", lambda: 1)
     patch(warnings, "_warn_unawaited_coroutine", report_unawaited)
+    patch(asyncio, "wait", task_order.wait)
+    patch(asyncio, "as_completed", task_order.as_completed)
     sort_listings(patch)
 
 

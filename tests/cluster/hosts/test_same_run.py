@@ -94,6 +94,19 @@ def test_nodes_see_the_same_values(tmp_path: Path, expression: str) -> None:
 
 
 @pytest.mark.parametrize(
+    "results",
+    [
+        "[await each for each in asyncio.as_completed(calls)]",
+        "[each.result() for each in (await asyncio.wait({*map(self.spawn, calls)}))[0]]",
+    ],
+)
+def test_tasks_that_finish_together_keep_their_order(tmp_path: Path, results: str) -> None:
+    body = f"calls = [asyncio.sleep(0, number) for number in range(30)]\nself.say({results})"
+    outcome = on_both_hosts(program(tmp_path, body), two_nodes)
+    assert str([*range(30)]).encode() in sent(outcome)[0]
+
+
+@pytest.mark.parametrize(
     ("statement", "diagnosis"),
     [
         ("asyncio.sleep(1)", "sleep() was never awaited"),
