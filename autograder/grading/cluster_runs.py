@@ -14,6 +14,7 @@ import pytest
 
 from autograder.base.catalog import LABS
 from autograder.base.failure import Failure, Kind, Parts
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.verdict import (
     NEEDS_PROCESSES,
     NOT_ATTEMPTED,
@@ -188,7 +189,7 @@ def _report(
         log = logs.describe_log(item, reported, minimized=plan is not None)
         fields = {"log": log, "runs": sweeps.describe_runs(item)}
         text = f"{format_failure(verdict, diagram)}\n{format_fields(*fields.items())}".rstrip()
-        fields["diagram"] = str(diagram or "")
+        fields["diagram"] = diagram
         if verdict.command and not is_course_file(item.path):
             fields["test"] = source_of(item.obj)
         item.user_properties.append((FIELDS_PROPERTY, fields))
@@ -244,21 +245,26 @@ def _run_seeds(session: SuiteSession, item: pytest.Function, test: Test) -> list
     return outcomes
 
 
-def _write_diagrams(item: pytest.Function, verdict: TestVerdict, outcome: Outcome) -> Path | None:
+def _write_diagrams(item: pytest.Function, verdict: TestVerdict, outcome: Outcome) -> str:
     """Save a failure's diagram where `--figures` and `--pictures` request it.
 
-    Return the path of the standalone page for `--pictures`, or None if none was written.
+    Return the path of the standalone page for `--pictures`, the reason why a diagram is missing, or "".
     """
+    option, lab = lab_options(item.config), lab_name(item.path)
+    if not outcome.trace.events or (option.figures is None and option.pictures is None):
+        return ""
     from autograder.report.diagram_files import save_figure, save_page  # slow to import
 
-    option, lab = lab_options(item.config), lab_name(item.path)
-    if not outcome.trace.events:
-        return None
-    if option.figures is not None:
-        save_figure(Path(option.figures), lab, verdict, outcome)
-    if option.pictures is None:
-        return None
-    return save_page(Path(option.pictures), lab, verdict, outcome)
+    try:
+        if option.figures is not None:
+            save_figure(Path(option.figures), lab, verdict, outcome)
+        if option.pictures is not None:
+            return str(save_page(Path(option.pictures), lab, verdict, outcome))
+    except OSError as error:
+        return line(f"not written: {error}", MAX_SENTENCE)
+    except Exception as error:  # it must not hide the test's failure
+        return line(f"not drawn, because of an internal error: {error!r}", MAX_SENTENCE)
+    return ""
 
 
 def _parameter_names(item: pytest.Function) -> list[str]:

@@ -10,6 +10,7 @@ from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.discovery import locate_test
 from autograder.cluster.runner.failure_parts import parts_of
+from autograder.cluster.runner.recording import DIFFERS
 from autograder.cluster.runner.verdict_evidence import first_task_line
 from autograder.report.diagram_input import cause_fields
 from autograder.report.traceback_text import format_tasks, format_traceback
@@ -19,10 +20,21 @@ _STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat
 _OBSERVED_ROWS, _OBSERVED_WIDTH = 10, 64  # the room for "observed" on a screen of 80 by 40
 _MAX_ASSIGNMENT = 160  # characters
 _EVENTS = "task", "observed", "traceback", "assigned", "warning", "faults", "steps"
-_SHOWN = "edit", *_EVENTS, "expected", "handout", "at fault", "changed", "code", "test", "repeat"
+_SHOWN = (
+    "edit",
+    *_EVENTS,
+    "expected",
+    "handout",
+    "at fault",
+    "changed",
+    "code",
+    "no code",
+    "test",
+    "repeat",
+)
 
 
-def format_failure(verdict: TestVerdict, picture: Path | None) -> str:
+def format_failure(verdict: TestVerdict, picture: str | Path | None) -> str:
     """Format a failure: the expected and observed behavior, and how to repeat the run."""
     return format_fields(*failure_fields(verdict, bool(picture)).items(), ("diagram", picture))
 
@@ -67,6 +79,9 @@ def split_fields(verdict: TestVerdict, lab: str = "") -> tuple[dict[str, str], d
     """
     folded = failure_fields(verdict)
     shown = {label: folded.pop(label) for label in _SHOWN if label in folded}
+    if verdict.state == DIFFERS:
+        shown["no code"] = DIFFERS
+        del folded["state"]
     if verdict.expected != verdict.promise:
         folded = {"purpose": line(verdict.promise, MAX_SENTENCE)} | folded
     shown["test"] = locate_test(lab, verdict.name) or line(verdict.name, MAX_SENTENCE)

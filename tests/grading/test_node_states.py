@@ -11,7 +11,7 @@ from autograder.grading import node_states
 from autograder.report.states.moments import parse_moment
 from autograder.testing import suite_of
 from tests.grading.test_plugin import run_in_new_interpreter
-from tests.helpers import runner
+from tests.helpers import runner, write_root
 from tests.warm import run_pytest as run
 
 RACE = ("book/programs/first/kv::test_clients_race_on_one_key", "--seed", "7")
@@ -33,6 +33,26 @@ def test_a_report_has_the_state_and_more_is_printed_on_request():
     assert "The run has no message #999." in output
     assert "n9 did not run your code" in output
     assert "The run ended at" in output
+
+
+@pytest.mark.slow
+def test_a_report_without_code_says_that_the_replay_differed(tmp_path):
+    code = (REPOSITORY / "solutions/lock/lock.py").read_text()
+    write_root(tmp_path, {"lock/lock.py": f"{code}\nimport sys\nassert sys.gettrace()\n"})
+    output = run(f"{tmp_path}/lock::test_acquire_and_release", "--seed", "3").stdout
+    assert "no code   The replay that records state ran differently" in output
+
+
+@pytest.mark.slow
+def test_a_picture_that_fails_does_not_hide_the_failure(tmp_path):
+    plugin = "import autograder.report.diagram_files as files\nfiles.draw = lambda *_: {}[4]\n"
+    write_root(tmp_path, {"breaks_pictures.py": plugin, "file": ""})
+    race = f"{REPOSITORY}/{RACE[0]}", *RACE[1:]
+    undrawn = run(*race, "--pictures=out", "-p", "breaks_pictures", cwd=tmp_path).stdout
+    unwritten = run(*race, "--pictures=file/out", cwd=tmp_path).stdout
+    assert "diagram   not drawn, because of an internal error: KeyError(4)" in undrawn
+    assert "diagram   not written:" in unwritten
+    assert all("\nobserved " in each and "\nrepeat " in each for each in (undrawn, unwritten))
 
 
 def test_a_stub_is_replayed_only_on_request(tmp_path):

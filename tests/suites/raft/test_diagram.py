@@ -12,6 +12,7 @@ from autograder.report.diagram import draw
 from autograder.report.render.diagram_data import Drawing
 from autograder.suites.raft.pictures.diagram.history import GroupHistory
 from autograder.suites.raft.pictures.diagram.inference import infer_history
+from autograder.suites.raft.pictures.diagram.terms_and_logs import Cell, _views
 from tests.report.scenes import ATTACKS, MS, RunBuilder, started
 
 Entries = list[tuple[int, Any]]  # term and command of each
@@ -291,3 +292,12 @@ def test_a_silent_server_counts_toward_the_size_of_the_group() -> None:
     labels = "\n".join(row.text for row in run.draw().rows)
     assert "with 2 of 3 votes" in labels
     assert "stored on 2 of 3 servers" in labels
+
+
+def test_entry_that_is_replaced_within_one_row_is_never_shown():
+    cells = [
+        Cell(0, 1, 0, -1, "", "", ""),
+        Cell(1, 2, 3, 3, "", "", ""),
+        Cell(1, 1, 4, -1, "", "", ""),
+    ]
+    assert [view.lines for view in _views(cells, set())] == [[1]]

@@ -155,6 +155,7 @@ def _violation_frames(
 
 def _views(cells: Sequence[Cell], near: set[int]) -> Iterator[View]:
     """Yield the log indexes that the table shows, again at each diagram row where they change."""
+    cells = [cell for cell in cells if not 0 <= cell.last <= cell.first]  # those appear in no row
     changes = sorted(
         [(cell.first, True, cell.lane, cell.line) for cell in cells]
         + [(cell.last, False, cell.lane, cell.line) for cell in cells if cell.last >= 0]
