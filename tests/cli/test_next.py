@@ -127,6 +127,8 @@ def test_half_written_raft_with_a_milestone(tmp_path):
         in run_pytest("labs/raft::test_tries_again", "--step=1", cwd=work).stderr
     )
     assert "not one of your labs: raft" in screen(work, "kv", code=2)
+    (work / "labs/draft").mkdir()
+    assert "draft is not a student's lab" in screen(work, "labs/draft", code=2)
     assert "has no labs" in screen(tmp_path, code=2)
 
 
@@ -217,3 +219,12 @@ def test_step_without_new_code_is_shown_once_and_a_finished_lab_runs_no_test(tmp
     assert (
         work / "labs/kv/__pycache__/progress.json"
     ).read_bytes() == record  # it has each test's time
+
+
+def test_own_lab_has_a_hint_for_each_heading(tmp_path):
+    autograder(tmp_path, "new-lab", "election")
+    (tmp_path / "source").mkdir()
+    autograder(tmp_path, "add-lab", "./election")
+    hints = [screen(tmp_path, "source/election", "--hint", code=0) for _ in range(2)]
+    assert "A question If all nodes knew" in hints[0]
+    assert "The idea Send heartbeats" in hints[1]

@@ -105,6 +105,28 @@ def test_saved_cell_of_a_notebook_is_tested(tmp_path):
         terminal.wait_for("Finished: challenge 1", "Next: challenge 2")
 
 
+def test_deleted_current_directory_ends_the_command_with_its_cause(tmp_path):
+    lab = start(tmp_path, "--lab", "lock") / "labs/lock"
+    with Terminal(lab) as terminal:
+        terminal.wait_for("Next: step 1", IDLE)
+        shutil.rmtree(lab)
+        assert terminal.wait_for_exit() == 2
+        assert "The current directory was deleted" in terminal.output
+        assert "Traceback" not in terminal.output
+
+
+def test_recreated_directory_is_followed_again(tmp_path):
+    work = start(tmp_path, "--lab", "lock")
+    with Terminal(work, "lock") as terminal:
+        terminal.wait_for("Next: step 1", IDLE)
+        shutil.move(work / "labs/lock", work / "away")
+        terminal.wait_for("lock/lock.py is missing", IDLE)
+        shutil.copytree(work / "away", work / "labs/lock")
+        terminal.wait_for("Next: step 1", IDLE)
+        write_program("lock", "1", work / "labs")
+        terminal.wait_for("Next: step 2")
+
+
 @pytest.mark.parametrize("ending", ["\x03", signal.SIGHUP, signal.SIGKILL], ids=str)
 def test_infinite_loop_is_canceled_and_leaves_nothing(tmp_path, ending):
     work, temporary = start(tmp_path, "--lab", "gossip"), tmp_path / "temporary"

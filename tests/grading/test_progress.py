@@ -12,7 +12,7 @@ from autograder.base.main_path import MAIN_LABS
 from autograder.base.steps import steps_named, steps_of
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.grading.progress.checklist import checklist_of
-from autograder.grading.progress.memory import Memory, Visit
+from autograder.grading.progress.memory import Memory
 from autograder.grading.progress.stages import progress_of_run
 from autograder.grading.progress.unwritten import find_stubs, may_use
 from autograder.grading.tests import all_tests, list_tests, sum_up
@@ -42,8 +42,7 @@ def stop_at(root, step):
     memory = Memory(checklist_of(RAFT), root)
     for test in verdicts(RAFT, step):
         memory.add(test)
-    memory.record.stops["raft"] = step
-    memory.record.visits[step] = Visit(Stage.UNWRITTEN, memory.code)
+    memory.stop_at(*steps_named(memory.checklist.steps, step), Stage.UNWRITTEN)
     memory.save()
 
 
@@ -95,6 +94,30 @@ def test_step_is_unwritten_on_arrival_and_written_after_an_edit(tmp_path):
     assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.UNWRITTEN
     write_program("raft", "3A.5", tmp_path)
     assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.WRITTEN
+
+
+def test_edit_of_another_steps_file_leaves_the_stage_unknown(tmp_path):
+    stop_at(write_program("raft", "3A.4", tmp_path), "3A.5")
+    with (tmp_path / "raft/log.py").open("a") as file:
+        file.write("EDIT = 1\n")
+    assert progress_of_run(RAFT, tmp_path, verdicts(RAFT, "3A.5")).stage is Stage.UNKNOWN
+
+
+def test_syntax_error_in_a_file_that_no_test_has_loaded_is_reported(tmp_path):
+    with (write_program("raft", "3A.6", tmp_path) / "raft/log.py").open("a") as file:
+        file.write("def broken(:\n")
+    tests = verdicts(RAFT, "3B.1", Failure(Kind.ERROR, stub="Raft.start"))
+    report = progress_report("raft", "", progress_of_run(RAFT, tmp_path, tests), [], 100)
+    assert report.index("Syntax error: raft/log.py:") < report.index("Not written yet")
+
+
+def test_half_written_step_lists_its_stubs_beside_its_failure(tmp_path):
+    log = write_program("raft", "3A.6", tmp_path) / "raft/log.py"
+    log.write_text(log.read_text().replace('Error("Log.append is not implemented")', "Error"))
+    progress = progress_of_run(RAFT, tmp_path, verdicts(RAFT, "3B.1"))
+    report = progress_report("raft", "", progress, [], 1000)
+    assert "Problem 1" in report
+    assert "Log.term_at (raft/log.py:" in report
 
 
 def test_step_that_passed_before_is_broken_unless_the_student_starts_over(tmp_path):

@@ -155,6 +155,13 @@ def test_lessons_are_shown_once(student):
     assert student.next().lessons == []
 
 
+def test_stubs_that_come_back_briefly_bring_no_lesson_back(student):
+    student.next(f"fails({SECOND})")
+    student.next(f"fails({THIRD})")
+    student.next('raise NotImplementedError("Lock.acquire is not implemented")')
+    assert student.next(f"fails({THIRD})").lessons == []
+
+
 def test_lesson_waits_for_the_fix_of_an_earlier_step(student):
     student.next(f"fails({SECOND})")
     assert student.next(f"rare({FIRST})").lessons == []

@@ -14,7 +14,7 @@ from autograder.cli.own_labs import is_path
 from autograder.cli.runtime import InputError
 from autograder.grading.course_points import for_practice
 from autograder.grading.instructor_tests import check_imports
-from autograder.grading.locations import has_labs, lab_at, nearest_solution_dir
+from autograder.grading.locations import has_labs, lab_at, labs_in, nearest_solution_dir
 from autograder.grading.progress.checklist import Checklist, checklist_of, warm_up_checklist
 
 
@@ -22,9 +22,7 @@ def choose_assignments(name: str | None) -> tuple[Path, list[str]]:
     """Return the solution directory, and the assignments among which to find an unfinished one."""
     here = Path.cwd()
     if name and (is_path(name) or os.path.isfile(Path(name, LAB_FILE))):
-        here, name = Path(os.path.abspath(name)), None
-        if not here.is_dir():
-            raise InputError(f"{here} is not a directory.")
+        here, name = _named_directory(name), None
     if os.path.isfile(here / LAB_FILE):
         check_imports(register(here))
     root = nearest_solution_dir(here) or (here if has_labs(here) else None)
@@ -47,6 +45,20 @@ def choose_assignments(name: str | None) -> tuple[Path, list[str]]:
     if not present:
         raise InputError(f"The tests of the labs in {root} were not handed out.")
     return root, _main_path(present) or present
+
+
+def _named_directory(name: str) -> Path:
+    """Return a directory that is a lab or has labs. The labs around any other are not the ones meant."""
+    path = Path(os.path.abspath(name))
+    if not path.is_dir():
+        raise InputError(f"{path} is not a directory.")
+    has_own_lab = os.path.isfile(path / LAB_FILE) or any(path.glob(f"*/{LAB_FILE}"))
+    if not (lab_at(path) or has_labs(path) or labs_in(path) or has_own_lab):
+        raise InputError(
+            f"{path} is not a student's lab. For an instructor's own lab, name the copy that "
+            "students get, such as release/LAB."
+        )
+    return path
 
 
 def _assignments(root: Path) -> list[str]:

@@ -14,6 +14,7 @@ from autograder.base.main_path import MAIN_LABS, WARM_UP, chapters_before, lab_l
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.base.shell import quote_path, relative_path
 from autograder.base.steps import Step
+from autograder.base.verdict import Verdict
 from autograder.base.wording import counted
 from autograder.cli.next.tasks import APPROACH, HANDOUT, Hints, rule_texts, task_text
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS
@@ -96,8 +97,8 @@ class Screens:
         else:
             head += [*self._failing(standing, step), *unfinished_lines(progress)]
         extra = {"changed": standing.edit.describe() if standing.edit else ""}
-        if self.is_live:  # the last rows may be out of view
-            head, closing, rows = [*notices, *head], "", self.rows + 2  # so may the other problems
+        if self.is_live:  # it scrolls, which on a small screen is better than cutting the evidence
+            head, closing, rows = [*notices, *head], "", max(self.rows, ROWS)
             extra |= dict.fromkeys(("test", "repeat", "at fault"), "")
         else:
             closing, rows = "\n".join([self._failure_fields(standing, step), *notices]), self.rows
@@ -115,7 +116,7 @@ class Screens:
         """Return the task of each step that has passed without new code."""
         texts = []
         for step in standing.lessons:
-            heading = f"Passes already: {step.label}. It needs no new code, but read its lesson:"
+            heading = f"Passes already: {step.label}. Here is its lesson:"
             task = self._markdown(task_text(self.root, standing.checklist.lab, step))
             texts.append("\n".join([wrap(heading, self._width), "", *task]))
         return texts
@@ -180,7 +181,7 @@ class Screens:
         return f"{text}\n\n{wrap_fields(fields, self._width)}"
 
     def _seeds(self, standing: Standing) -> tuple[str, str]:
-        text = f"Every test has passed {counted(standing.rounds, 'round')} of fresh seeds."
+        text = f"The lab's tests have passed {counted(standing.rounds, 'round')} of fresh seeds."
         if standing.rounds >= MAX_ROUNDS:
             return "seeds", f"{text} The search ends there. Grading uses other seeds."
         search = "the search goes on" if self.is_live else f"`{self.command} --watch` searches on"
@@ -279,11 +280,13 @@ class Screens:
         lab, step = checklist.lab, progress.step
         is_new_page = not progress.index or progress.steps[progress.index - 1].page != step.page
         chapters = chapters_before(step.page) if is_new_page else []
-        stubs = list_stubs(progress)
+        stubs, tests = list_stubs(progress), len(checklist.required.intersection(step.tests))
+        passing = sum(test.verdict is Verdict.PASS for test in progress.tests)
         fields = [
             ("read", f"in the book: {'; '.join(chapters)}" if chapters else ""),
             ("files", self._files(step)),
             ("stubs", stubs if self.is_live else stubs and f"{_STUB_LINE} remains in {stubs}."),
+            ("tests", f"{passing} of the step's {tests} pass so far" * bool(passing)),
             ("reached", _path_to_stub(progress, self._width - LABEL_WIDTH)),
         ]
         if not self.is_live:

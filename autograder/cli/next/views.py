@@ -23,6 +23,7 @@ from autograder.report.wrapping import wrap
 FRAME_ROWS = 4  # the title, the bar, the status and the keys
 _MAX_CELL = 8  # columns of the bar for one step
 _FINISHING = "Grading uses other seeds than the tests so far, so every test now runs on fresh ones."
+_OLD_RESULT = "  (below: the result before your save)"
 _LOOKS = {  # a step's cell in the bar, its mark and remark in the list, and their color
     State.PASSED: ("█", "✓", "", "green"),
     State.OLD: ("▒", "~", "passed with older code or tests", "yellow"),
@@ -131,7 +132,7 @@ class Display:
         """Return a value that changes whenever `body` would."""
         passed = self.latest and self.latest.passed
         states = self.latest and self.view is View.STEPS and self.latest.states
-        running = self.is_stale, self._is_finishing(), passed, states
+        running = self.is_stale, self._is_finishing(), self._shows_old_result(), passed, states
         hints = self.hints and (self.hints.step, self.hints.seen)
         return self.view, self.result, self.lessons, self.error, running, hints
 
@@ -149,7 +150,10 @@ class Display:
             if step == self.step and state is State.OPEN:
                 style = "red" if self._is_failing() else "cyan"
             bar.append(cell * (size - 1) + (" " if size > 2 else cell), style)
-        return [Text(self.checklist.title, "bold"), bar.append(count)]
+        title = Text(self.checklist.title, "bold")
+        if self.view is View.RESULT and self._shows_old_result():
+            title.append(_OLD_RESULT, "not bold yellow")
+        return [title, bar.append(count)]
 
     def body(self, screens: Screens) -> Text:
         """Return the chosen view, which may be taller than the screen."""
@@ -196,6 +200,13 @@ class Display:
         activity = self.latest and self.latest.activity
         return bool(activity and activity.task is Task.SEARCH)
 
+    def _shows_old_result(self) -> bool:
+        """Return whether the unfinished step from before the save stays in view while its tests run."""
+        progress = self.result and self.result.progress
+        if not (self.is_stale and progress and self.latest) or self.lessons or self.error:
+            return False
+        return self.latest.states[progress.index] is State.OPEN and not self.latest.passed
+
     def _result(self, screens: Screens) -> Text:
         if self.lessons:
             parts = screens.finished_line(self.lessons), *screens.lessons(self.lessons)
@@ -203,7 +214,7 @@ class Display:
         if self.is_stale and self.latest and (self.latest.passed or self._is_finishing()):
             lines = [screens.finished_line(self.latest), _FINISHING * self._is_finishing()]
             return highlight(wrap("\n".join(filter(None, lines)), screens.width))
-        if self.result is None or (self.is_stale and not self.result.progress):
+        if self.result is None or (self.is_stale and not self._shows_old_result()):
             return Text()
         if not self.result.progress:
             return highlight(screens.ending(self.result, self.following))

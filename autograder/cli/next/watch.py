@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Coroutine
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from pathlib import Path
 
 from prompt_toolkit.application import Application
 from prompt_toolkit.formatted_text import ANSI
@@ -65,11 +66,16 @@ class Watch:
                 print(format_fields(("repeat", line(test.command, MAX_EVIDENCE))))
 
     async def _main(self) -> None:
+        loop = asyncio.get_running_loop()
         for number in _ENDING_SIGNALS:
-            asyncio.get_running_loop().add_signal_handler(number, self._quit)
+            loop.add_signal_handler(number, self._quit)
+        # After an internal error, the library would wait at a prompt that ignores our keys.
+        loop.set_exception_handler(lambda loop, context: self._quit(context.get("exception")))
         self._begin()
         try:
-            await self._app.run_async(lambda: self._start_task(self._follow_saves()))
+            await self._app.run_async(
+                lambda: self._start_task(self._follow_saves()), set_exception_handler=False
+            )
         finally:
             self._runs.close()
 
@@ -147,6 +153,8 @@ class Watch:
             "down j": partial(self._scroll, 1),
             "up k": partial(self._scroll, -1),
             "pagedown space": lambda: self._scroll(self._room() - 1),
+            "home g": lambda: self._scroll(-self._top),
+            "end G": lambda: self._scroll(len(self._body())),
             "pageup": lambda: self._scroll(1 - self._room()),
         }
         bindings = KeyBindings()
@@ -225,6 +233,11 @@ class Watch:
         return self._layout[1]
 
     def _draw(self) -> ANSI:
+        try:
+            Path.cwd()
+        except FileNotFoundError:  # every path on the screen is relative to it
+            self._quit(InputError("The current directory was deleted. Change to an existing one."))
+            return ANSI("")
         body, room = self._body(), self._room()
         self._top = min(self._top, max(len(body) - 1, 0))
         rows = self._display.frame(body, self._top, room, self._screens_now().width)

@@ -92,7 +92,10 @@ def describe_changes(old: Files, new: Files) -> str:
 def diff_lines(old: Files, new: Files, context: int = 3) -> Iterator[str]:
     """Yield each changed place, as in "raft/log.py:12", followed by its lines after "-", "+" or " "."""
     for file in (file for file in {**new, **old} if old.get(file) != new.get(file)):
-        before, after = old.get(file, "").split("\n"), new.get(file, "").split("\n")
+        if file not in new:
+            yield line(f"{file} was deleted", MAX_SENTENCE)
+            continue
+        before, after = old[file].split("\n") if file in old else [], new[file].split("\n")
         for group in difflib.SequenceMatcher(None, before, after).get_grouped_opcodes(context):
             first = next(start for kind, _, _, start, _ in group if kind != "equal")
             yield line(f"{file}:{first + 1}", MAX_SENTENCE)

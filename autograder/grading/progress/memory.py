@@ -51,10 +51,17 @@ class Result(msgspec.Struct, frozen=True):
 
 
 class Visit(msgspec.Struct, frozen=True):
-    """The last stop of `autograder next` at a step: its stage, the code, and the test that was shown."""
+    """The last stop of `autograder next` at a step.
+
+    Attributes:
+        code: The digest of the student's code.
+        step_code: The digest of only the files that the step edits.
+        test: The test whose failure was chosen.
+    """
 
     stage: Stage
     code: str
+    step_code: str
     test: str = ""
 
 
@@ -68,7 +75,8 @@ class Record(msgspec.Struct):
         finished: The version with which each step first passed.
         first: The first version that was tested.
         seeds: For each test that failed on a fresh seed, that seed, until it passes.
-        visits: The steps that the student has been shown.
+        visits: The last stop at each step.
+        seen: The steps that the student has been shown, even before starting over.
         stops: By checklist, the step at which `autograder next` stopped, or "" if it reached the end.
         stubs: The stubs in the latest version.
         versions: For each of those versions, the digest of each file's text.
@@ -82,6 +90,7 @@ class Record(msgspec.Struct):
     first: str = ""
     seeds: dict[str, int] = {}
     visits: dict[str, Visit] = {}
+    seen: set[str] = set()
     stops: dict[str, str] = {}
     stubs: set[str] = set()
     versions: dict[str, dict[str, str]] = {}
@@ -175,6 +184,16 @@ class Memory:
         elif round and verdict.failure and verdict.counts and not is_stub(verdict):
             record.seeds.setdefault(name, verdict.seed)
         self.note_finished_steps()
+
+    def code_of(self, step: Step) -> str:
+        """Return the digest of the files that a step edits."""
+        return _digest(msgspec.json.encode([self.program.get(file) for file in step.files]))
+
+    def stop_at(self, step: Step, stage: Stage, test: str = "") -> None:
+        """Record that the student is shown a step as the first unfinished one."""
+        self.record.visits[step.name] = Visit(stage, self.code, self.code_of(step), test)
+        self.record.seen.add(step.name)
+        self.record.stops[self.checklist.name] = step.name
 
     def distrust_results(self) -> None:
         """Make all results old, so that their tests run again."""

@@ -78,8 +78,10 @@ def _stage(memory: Memory, step: Step, failed: Sequence[TestVerdict]) -> Stage:
     ):
         return Stage.WRITTEN
     if visit := memory.record.visits.get(step.name):
-        is_edited = memory.stop == step.name and visit.code != memory.code
-        return Stage.WRITTEN if is_edited else visit.stage
+        if memory.stop != step.name or visit.code == memory.code or visit.stage is Stage.WRITTEN:
+            return visit.stage
+        # An edit of another file may belong to an earlier step.
+        return Stage.UNKNOWN if visit.step_code == memory.code_of(step) else Stage.WRITTEN
     steps = memory.checklist.steps
     stage = _stage_on_arrival(steps, steps.index(step), memory.stubs, memory.stop)
     if stage is Stage.UNKNOWN and step.uses and not may_use(memory.files, step.files, step.uses):

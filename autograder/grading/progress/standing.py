@@ -109,7 +109,8 @@ def standing_of(
         return replace(standing, lessons=lessons, recent_edit=memory.whole_edit())
     shown = verdicts[progress.first]
     edit = memory.edit_before(shown)
-    is_kept = memory.record.seeds.get(shown.name) == shown.seed and not is_load_error(shown)
+    is_plain = is_load_error(shown) or memory.lacks_files_of(progress.step)
+    is_kept = memory.record.seeds.get(shown.name) == shown.seed and not is_plain
     return replace(
         standing,
         progress=progress,

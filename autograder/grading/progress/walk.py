@@ -22,7 +22,7 @@ from autograder.cluster.network_profile import seed_for_run
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.grading.grade import GradingRequest
 from autograder.grading.overlay import overlay
-from autograder.grading.progress.memory import Memory, Visit
+from autograder.grading.progress.memory import Memory
 from autograder.grading.progress.stages import is_load_error, progress_at
 from autograder.grading.progress.standing import Activity, Standing, Task, standing_of
 from autograder.grading.progress.tester import Job, Receiver, RunsJobs
@@ -88,9 +88,11 @@ class Walk:
         self._is_idle = True
         try:
             if standing.progress is None:
-                while not self._failing_step() and self._memory.rounds() < MAX_ROUNDS:
+                for _ in range(self._memory.rounds(), MAX_ROUNDS):
                     self._run_round()
-                    yield self._settle()
+                    yield (standing := self._settle())
+                    if standing.progress:
+                        break
             elif not self._fails_everywhere(standing.progress):
                 step, index = standing.progress.step, standing.progress.index
                 if self._run(Task.REST, [self._untested(step)]):
@@ -111,7 +113,7 @@ class Walk:
         waiting = self._was_open
         while waiting and not self._still_fails(waiting[0]):
             later = waiting[1:] if len(self._was_open) - len(waiting) >= 2 else []
-            steps = [waiting[0], *takewhile(lambda step: not self._kept_seeds(step), later)]
+            steps = [waiting[0], *takewhile(lambda step: not self._kept_runs(step), later)]
             self._run(Task.STEP, (batch for step in steps for batch in self._batches_of(step)))
             self._memory.note_finished_steps()
             if any(map(self._memory.is_open, steps)):
@@ -121,20 +123,30 @@ class Walk:
     def _still_fails(self, step: Step) -> bool:
         """Repeat the step's failure that was shown last, and then its kept seeds, until one fails."""
         visit = self._record.visits.get(step.name)
-        runs = dict.fromkeys(self._kept_seeds(step).items(), "")
-        if visit and (shown := self._record.results.get(visit.test)) and _repeats(shown.verdict):
-            run = visit.test, shown.verdict.seed
-            runs = {run: ""} | runs | {run: shown.verdict.plan}
-        for (name, seed), plan in runs.items():
-            if failure := self._repeat(step, name, seed, plan):
-                return not is_stub(failure) or name in self._record.seeds
-            if self._record.seeds.get(name) == seed:
+        runs = self._kept_runs(step)
+        if (
+            visit
+            and (result := self._record.results.get(visit.test))
+            and self._memory.has_failed(visit.test)
+        ):
+            shown = result.verdict
+            others = (run for run in runs if run[:2] != (shown.name, shown.seed))
+            runs = [(shown.name, shown.seed, shown.plan), *others] if _repeats(shown) else runs
+        for name, seed, plan in runs:
+            is_kept = self._record.seeds.get(name) == seed
+            failure = self._repeat(step, name, seed, plan)
+            if failure and (
+                is_kept or not is_stub(failure)
+            ):  # a stub leaves other tests to explain
+                return True
+            if is_kept:
                 del self._record.seeds[name]
         return False
 
-    def _kept_seeds(self, step: Step) -> dict[str, int]:
+    def _kept_runs(self, step: Step) -> list[tuple[str, int, str]]:
+        """Return the test, the seed and the empty plan for each of a step's kept seeds."""
         kept = self._record.seeds
-        return {name: kept[name] for name in step.tests if name in kept}
+        return [(n, kept[n], "") for n in step.tests if n in kept and self._memory.has_failed(n)]
 
     def _batches_of(self, step: Step) -> list[list[str]]:
         """Return a step's tests that failed last time, and then the others that have yet to run."""
@@ -227,13 +239,11 @@ class Walk:
         memory, step = self._memory, self._failing_step()
         progress = self._progress_at(step) if step else None
         lessons = self._lessons()
-        for each in lessons:
-            self._record.visits[each.name] = Visit(Stage.WRITTEN, memory.code)
+        self._record.seen.update(each.name for each in lessons)
         if progress:
-            self._record.visits[progress.step.name] = Visit(
-                progress.stage, memory.code, progress.first
-            )
-        self._record.stops[memory.checklist.name] = step.name if step else ""
+            memory.stop_at(progress.step, progress.stage, progress.first)
+        else:
+            self._record.stops[memory.checklist.name] = ""
         memory.save()
         return standing_of(memory, self._passed(), progress, lessons)
 
@@ -281,7 +291,7 @@ class Walk:
 
         They wait while an earlier step fails.
         """
-        seen = [n for n, step in enumerate(self._steps) if step.name in self._record.visits]
+        seen = [n for n, step in enumerate(self._steps) if step.name in self._record.seen]
         passed = [*takewhile(lambda step: not self._memory.is_open(step), self._steps)]
         return [*takewhile(lambda step: not step.stubs, passed[seen[-1] + 1 :])] if seen else []
 
