@@ -221,6 +221,7 @@ def test_step_without_new_code_is_shown_once_and_a_finished_lab_runs_no_test(tmp
     ).read_bytes() == record  # it has each test's time
 
 
+@pytest.mark.nightly
 def test_own_lab_has_a_hint_for_each_heading(tmp_path):
     autograder(tmp_path, "new-lab", "election")
     (tmp_path / "source").mkdir()

@@ -120,12 +120,11 @@ class Display:
         more = f"{'  ↑' * bool(top)}{f'  ↓ {below} more' * (below > 0)}"
         status = self._status()
         status.truncate(width - len(more), overflow="ellipsis", pad=True)
-        keys = Text("  ").join(
-            Text.assemble((k, "bold"), (f" {n}", "dim")) for k, n in self._keys()
-        )
-        if len(keys) > width:
-            keys = Text(f"Keys: {' '.join(key for key, _ in self._keys())}", "bold")
-        footer = [status.append(more, "bold not dim"), keys]
+        named = (Text.assemble((key, "bold"), f" {name}") for key, name in self._keys())
+        if len(keys := Text("  ").join(named)) > width:
+            keys = Text(f"Keys: {' '.join(key for key, _ in self._keys())}")
+        keys.truncate(width, pad=True)
+        footer = [status.append(more, "bold not dim"), Text.assemble(keys, style="reverse")]
         return [*self._header(width), *visible, *[Text()] * (room - len(visible)), *footer]
 
     def body_inputs(self) -> object:

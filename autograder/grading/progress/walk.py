@@ -31,7 +31,7 @@ from autograder.report.summary import has_failure, is_stub, preference
 from autograder.suites.seeds import SEEDS
 
 MAX_ROUNDS = 10  # of fresh seeds, for one version of the code
-_ROUNDS_TO_FINISH, _SECONDS_TO_FINISH = 3, 10.0  # a lab is finished when either is reached
+_ROUNDS_TO_FINISH, _TESTS_TO_FINISH = 3, 80  # limits on the search before a lab is called finished
 _TESTS_PER_WORKER = 4  # fewer would not repay a worker's start
 
 
@@ -64,7 +64,6 @@ class Walk:
         self._memory, self._tester, self._notify = memory, tester, notify
         self._steps, self._record = memory.checklist.steps, memory.record
         self._was_open = [step for step in self._steps if memory.is_open(step)]
-        self._seconds = 0.0  # that tests have taken on fresh seeds
         self._is_idle = False
 
     def run(self) -> Standing:
@@ -157,10 +156,11 @@ class Walk:
         return [name for name in step.tests if not self._memory.current(name)]
 
     def _finish(self) -> None:
-        """Run a round of fresh seeds, and a few more if the lab's tests are quick."""
-        for _ in range(_ROUNDS_TO_FINISH):
+        """Run a round of fresh seeds, and a few more if the lab is small."""
+        affordable = _TESTS_TO_FINISH // len(self._memory.checklist.required)
+        for _ in range(max(min(affordable, _ROUNDS_TO_FINISH), 1)):
             self._run_round()
-            if self._failing_step() or self._seconds >= _SECONDS_TO_FINISH:
+            if self._failing_step():
                 break
 
     def _run_round(self) -> None:
@@ -196,7 +196,6 @@ class Walk:
 
         def receive(verdict: TestVerdict, advice: Sequence[str]) -> None:
             pending.discard(verdict.name)
-            self._seconds += verdict.real_seconds if round else 0.0
             # An earlier test may reach a stub of the step that the student is in the middle of.
             if not (task is Task.RECHECK and is_stub(verdict)) and not self._memory.is_edited():
                 self._memory.add(verdict, advice, round)
