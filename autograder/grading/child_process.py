@@ -13,9 +13,12 @@ from contextlib import suppress
 from queue import SimpleQueue
 from typing import Self
 
+import psutil
+
 from autograder.base.catalog import REPOSITORY
 from autograder.base.sanitize import block
 
+_KILLS_ORPHANS = sys.platform == "linux"  # see `die_with_parent`
 _STDERR_TAIL_BYTES = 20_000  # kept if the process crashes; enough for faulthandler's stacks
 
 
@@ -73,8 +76,10 @@ class ChildProcess:
         raise RunnerCrashed(block(self._errors.read().decode(errors="replace"), _STDERR_TAIL_BYTES))
 
     def kill(self) -> None:
-        """Kill the process and its group, if they still run."""
-        with suppress(ProcessLookupError):
+        """Kill the process and its descendants, if they still run."""
+        if not _KILLS_ORPHANS and self._process.poll() is None:
+            _kill_descendants(self.pid)  # each node has its own group
+        with suppress(ProcessLookupError, PermissionError):  # macOS cannot signal a zombie
             if hasattr(os, "killpg"):
                 os.killpg(self.pid, signal.SIGKILL)
             else:
@@ -88,6 +93,13 @@ class ChildProcess:
             if stream is not None:
                 with suppress(OSError):  # input that the process never received
                     stream.close()
+
+
+def _kill_descendants(pid: int) -> None:
+    with suppress(psutil.Error):
+        for each in psutil.Process(pid).children(recursive=True):
+            with suppress(psutil.Error):
+                each.kill()
 
 
 def connect_to_parent() -> tuple[Callable[[], bytes], Callable[[bytes], None]]:

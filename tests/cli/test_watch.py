@@ -5,27 +5,19 @@ import os
 import shutil
 import signal
 import termios
-import time
 
 import psutil
 import pytest
 
 from autograder.base.catalog import REPOSITORY
 from tests.cli.test_next import milestone, replace, start
+from tests.grading.test_parallel import wait_until
 from tests.helpers import write_root
 from tests.steps.programs import program, write_program
-from tests.terminal import IDLE, PATIENCE, Terminal, is_alive, save_by_renaming
+from tests.terminal import IDLE, Terminal, is_alive, save_by_renaming
 
 STUB = 'raise NotImplementedError("EchoNode.echo is not implemented")'
 LEAVE_ALTERNATE_SCREEN, SHOW_CURSOR = "\x1b[?1049l", "\x1b[?25h"
-
-
-def wait_until(find):
-    deadline = time.monotonic() + PATIENCE
-    while not (found := find()):
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
-    return found
 
 
 def test_warm_up_from_the_stubs(tmp_path):
@@ -57,7 +49,8 @@ def test_warm_up_from_the_stubs(tmp_path):
         terminal.press("b")
         terminal.wait_for("The page is labs/gossip/__pycache__/failure.html")
         page = work / "labs/gossip/__pycache__/failure.html"
-        assert wait_until(lambda: opened.exists() and opened.read_text()).strip() == page.as_uri()
+        wait_until(opened.exists)
+        assert opened.read_text().strip() == page.as_uri()
         assert "n1 echoed 1" in page.read_text()
 
         replace(echo, "EchoOk(1)", "EchoOk(request.echo")
@@ -149,7 +142,8 @@ def test_infinite_loop_is_canceled_and_leaves_nothing(tmp_path, ending):
 
     with Terminal(work, "warm-up", TMPDIR=str(temporary)) as terminal:
         terminal.wait_for("Running step 1")
-        first = wait_until(looping)
+        wait_until(looping)
+        first = looping()
         save_by_renaming(echo, stub.replace(STUB, "return EchoOk(2)"))
         terminal.wait_for("n1 echoed 2")
         assert "infinite loop" not in terminal.output

@@ -100,7 +100,9 @@ def _task_or_hint(memory: Memory, screens: Screens, is_hint: bool) -> str:
 def _present_step(memory: Memory) -> Step:
     """Return the step at which the last run stopped, or else the first one with a stub."""
     steps = memory.checklist.steps
-    stopped = (step for step in steps if step.name == memory.stop in memory.record.visits)
+    stopped = (
+        step for step in steps if step.name == memory.stop and step.name in memory.record.visits
+    )
     unwritten = (step for step in steps if memory.stubs.keys() & step.stubs)
     return next(stopped, None) or next(unwritten, steps[0])
 

@@ -1,4 +1,4 @@
-"""The runs of the live terminal: a walk for each version of the code, of which only the newest goes on.
+"""The runs of the live terminal: a walk for each version of the code, which cancels the last walk.
 
 A walk waits for its tests, so it runs in a thread. The tests run in a process of their own, which a
 newer save kills. Its replacement has started beforehand, because starting takes longer than most tests.
@@ -23,9 +23,7 @@ from autograder.grading.progress.standing import Standing
 from autograder.grading.progress.tester_process import TesterProcess
 from autograder.grading.progress.walk import Edited, Walk, job_for, repeat_job
 
-_SPARE_DELAY = (
-    0.7  # seconds; an earlier start would compete with the test that the student waits for
-)
+_SPARE_DELAY = 0.7  # seconds; an earlier start would slow down the awaited test
 _PAGE = "failure.html"
 
 
@@ -44,7 +42,7 @@ class Runs:
     ) -> None:
         self._checklist, self._root, self._notify, self._fail = checklist, root, notify, fail
         self._loop = asyncio.get_running_loop()
-        self._walks = ThreadPoolExecutor(1)  # so that a walk reads what the one before it recorded
+        self._walks = ThreadPoolExecutor(1)  # so that each walk reads its predecessor's record
         self._others = ThreadPoolExecutor()
         self._example = job_for(Memory(checklist, root), [checklist.steps[0].tests[:1]])
         self._processes: set[TesterProcess] = set()
@@ -53,7 +51,7 @@ class Runs:
         self._timer: asyncio.TimerHandle | None = None
 
     def restart(self, forgets: bool = False) -> None:
-        """Cancel the walk, and begin a new one. With `forgets`, no result on this code is reused."""
+        """Cancel the walk, and begin another. With `forgets`, no result on this code is reused."""
         if self._active:
             self._discard(self._active)
         tester = self._active = self._take()

@@ -21,6 +21,7 @@ async def saves(root: Path) -> AsyncIterator[set[str]]:
 
     Directories are watched, and not files, because many editors save by renaming a new file.
     """
+    root = root.resolve()  # macOS reports real paths
     cells = {lab.name: counted_cells(root / lab.name, lab) for lab in LABS.values()}
     while True:
         modules = read_program(root, LABS)

@@ -238,10 +238,10 @@ class Display:
             f"  {text}" if text[0] in " +-" else f"\n{text}"
             for text in diff_lines(edit.old, edit.new)
         )
-        return Text("\n").join([heading, highlight_changes("\n".join(lines))])
+        return Text("\n").join([heading, _highlight_changes("\n".join(lines))])
 
 
-def highlight_changes(lines: str) -> Text:
+def _highlight_changes(lines: str) -> Text:
     """Color the places and the changed lines of a difference."""
     text = Text(lines)
     for pattern, style in ((r"\S.*", "cyan"), (r"  \+.*", "green"), (r"  -.*", "red")):

@@ -87,8 +87,12 @@ class Watch:
         self._app.create_background_task(task)
 
     def _quit(self, error: Exception | None = None) -> None:
-        if self._app.is_running and not self._app.is_done:
-            self._app.exit(exception=error) if error else self._app.exit()
+        if self._app.is_done or not self._app.is_running:
+            return
+        if error:
+            self._app.exit(exception=error)
+        else:
+            self._app.exit()
 
     async def _follow_saves(self) -> None:
         try:
@@ -135,7 +139,7 @@ class Watch:
         self._app.invalidate()
 
     def _on_error(self, error: Exception) -> None:
-        self._display.fail(describe_error(error))
+        self._display.fail(_describe_error(error))
         self._app.invalidate()
 
     def _say(self, message: str) -> None:
@@ -153,9 +157,9 @@ class Watch:
             "down j": partial(self._scroll, 1),
             "up k": partial(self._scroll, -1),
             "pagedown space": lambda: self._scroll(self._room() - 1),
+            "pageup": lambda: self._scroll(1 - self._room()),
             "home g": lambda: self._scroll(-self._top),
             "end G": lambda: self._scroll(len(self._body())),
-            "pageup": lambda: self._scroll(1 - self._room()),
         }
         bindings = KeyBindings()
         for keys, action in actions.items():
@@ -179,7 +183,8 @@ class Watch:
                 hints.reveal()
             earlier = self._screens_now().hint_blocks(hints, range(hints.seen))[:-1]
             self._top = sum(text.count("\n") + 2 for text in earlier)
-        display.view = View.RESULT if display.view is view is not View.HINTS else view
+        closes = display.view is view and view is not View.HINTS
+        display.view = View.RESULT if closes else view
         if display.view is View.STEPS and display.step:
             self._top = max(display.checklist.steps.index(display.step) + 3 - self._room(), 0)
 
@@ -206,12 +211,7 @@ class Watch:
             self._say(f"The page could not be written: {line(str(error), MAX_SENTENCE)}")
             return
         if page is not None:
-            # Without TERM, Python does not choose a text browser, which would need this terminal.
-            quiet, variables = subprocess.DEVNULL, {**os.environ, "TERM": ""}
-            await asyncio.create_subprocess_exec(
-                sys.executable, "-I", "-c", _OPEN_BROWSER, page.as_uri(),
-                stdin=quiet, stdout=quiet, stderr=quiet, env=variables, start_new_session=True,
-            )  # fmt: skip
+            _open_in_browser(page)
         self._say(f"The page is {relative_path(page)}" if page else "This run has nothing to draw.")
 
     def _scroll(self, rows: int) -> None:
@@ -246,7 +246,16 @@ class Watch:
         return ANSI(output.get())
 
 
-def describe_error(error: Exception) -> str:
+def _open_in_browser(page: Path) -> None:
+    """Start a browser that cannot write to this terminal. Without TERM, Python chooses no text browser."""
+    quiet, variables = subprocess.DEVNULL, {**os.environ, "TERM": ""}
+    command = [sys.executable, "-I", "-c", _OPEN_BROWSER, page.as_uri()]
+    subprocess.Popen(
+        command, stdin=quiet, stdout=quiet, stderr=quiet, env=variables, start_new_session=True
+    )
+
+
+def _describe_error(error: Exception) -> str:
     """Describe why a walk ended without a result."""
     if isinstance(error, RunnerCrashed):
         last = line("".join(str(error).splitlines()[-1:]), MAX_SENTENCE)
