@@ -311,7 +311,8 @@ export class Player {
     if (!recording) return;
     // A failure can end the recording early, and then the game still has the horizon that a fix returns to.
     this.game = { ...this.game, time, horizon: Math.max(this.game.horizon, horizon) };
-    this.storeTimer ||= window.setTimeout(() => this.store(), this.playhead.isRunning ? STORE_MS : 0);
+    if (this.playhead.isRunning) this.storeTimer ||= window.setTimeout(() => this.store(), STORE_MS);
+    else queueMicrotask(() => this.store()); // on a busy page, a reload can precede any timer
     this.remarkOnMoment();
     this.inspectSelection(recording);
     this.keepAhead(recording);

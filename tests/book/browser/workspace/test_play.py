@@ -158,6 +158,7 @@ def test_fields_get_every_key_and_a_refused_move_loses_nothing(player):
 
 def test_reload_keeps_the_tab_the_moves_and_the_moment(player):
     player.start("kv")
+    player.page.evaluate("void (window.setTimeout = () => 1)")  # a busy page's timers fire too late
     player.move("Put c1", "+1 s")
     player.see(".play-clock", re.compile(r"^1\."))
     moment = player.text(".play-clock")
