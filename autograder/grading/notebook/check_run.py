@@ -51,8 +51,9 @@ class CheckRun:
             tempfile.TemporaryDirectory(prefix="figures-") as figures,
         ):
             figures = self.request.figures or figures
+            remembers = not is_validating()  # Validate changes no file
             request = msgspec.structs.replace(
-                self.request, figures=figures, files=str(files), remembers=True
+                self.request, figures=figures, files=str(files), remembers=remembers
             )
             state = "interrupted"
             try:

@@ -6,6 +6,7 @@ import os
 import tempfile
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 
 import msgspec
 
@@ -30,7 +31,8 @@ class TesterProcess(ChildProcess):
             os.chmod(self._temporary.name, 0o711)
         super().__init__(__name__, TMPDIR=self._temporary.name)
         self._jobs = 0  # that have not ended
-        self._start(Job(example.request, example.batches, ["--collect-only"]))
+        request = replace(example.request, jobs=1)  # forked workers would run the tests
+        self._start(Job(request, example.batches, ["--collect-only"]))
 
     def run(self, job: Job, receive: Receiver) -> None:
         """See `RunsJobs`. Raise `RunnerCrashed` if the process has exited or was killed."""

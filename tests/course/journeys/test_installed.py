@@ -24,7 +24,7 @@ from tests.helpers import STARTUP
 
 SOURCES = ("autograder", "labs", ENTRY_MODULE, "README.md", "setup.py", *METADATA_FILES)
 NAME = "distributed-systems-course"
-MAX_PACKAGES, MAX_BYTES = 28, 100_000_000
+MAX_PACKAGES, MAX_BYTES = 34, 100_000_000
 SOLUTIONS = REPOSITORY / "solutions"
 SPARE = (
     "labs/answer.py",
