@@ -13,8 +13,6 @@ from contextlib import suppress
 from queue import SimpleQueue
 from typing import Self
 
-import psutil
-
 from autograder.base.catalog import REPOSITORY
 from autograder.base.sanitize import block
 
@@ -96,6 +94,8 @@ class ChildProcess:
 
 
 def _kill_descendants(pid: int) -> None:
+    import psutil  # a browser lacks it, and imports this module with `autograder.notebook`
+
     with suppress(psutil.Error):
         for each in psutil.Process(pid).children(recursive=True):
             with suppress(psutil.Error):
