@@ -5,13 +5,11 @@ recording, so no simulation has to be kept alive, and after an edit the same lis
 The stage animates a recording and rewinds it without Python. A move in the past shortens the list.
 
 game.py         `Game`, whose methods are the moves; a lab subclasses it in its suite's `play`
-picture.py      the actors, rows and labels in which a game describes its state
 goals.py        the things to try, and the `Director` through which a script shows one
 in_flight.py    the messages that a player can drop, hold and release
 replay.py       the entry point: a question in, a recording or a file out
 moves.py        the validation of a question's moves and options
 run.py          one run of the moves, which takes the pictures
-recording.py    the format of a recording
 traffic.py      a recording's messages, and the rule for which of them are routine
 inspection.py   one node's fields and timers over time
 failure.py      the report of a run that has failed

@@ -5,11 +5,11 @@ from __future__ import annotations
 from autograder.base.failure import Failure, Kind
 from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.outcome import Outcome
-from autograder.play.recording import Stop
 from autograder.report.code_text import format_excerpt
 from autograder.report.failure_text import split_fields
 from autograder.report.page import render_fields
 from autograder.report.states.failed_run import quote_calls, summarize_state
+from autograder.report.viewer.recording import Stop
 
 _PICTURE_ROWS = 10  # of text, which the report leaves free for the picture
 

@@ -14,10 +14,10 @@ from autograder.cluster.cluster import Cluster
 from autograder.cluster.errors import SessionLost
 from autograder.cluster.message_faults import First
 from autograder.cluster.trace import Event, Message
-from autograder.play.goals import Choice, Goal, Move
+from autograder.play.goals import Goal
 from autograder.play.in_flight import InFlight
-from autograder.play.picture import Actor, Label, Row
-from autograder.play.recording import Line, Option, Pace
+from autograder.report.viewer.picture import Actor, Label, Row
+from autograder.report.viewer.recording import Choice, Line, Move, Option, Pace
 
 TIME_MOVES = "wait", "next_message"
 LATENCY = 0.005  # seconds; long enough to make a move while a message is in flight

@@ -8,9 +8,8 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from autograder.cluster.cluster import Cluster
+from autograder.report.viewer.recording import Choice, Move
 
-Move = tuple[Any, ...]  # the name of a method of `Game`, and its arguments
-Choice = int | bool  # the value of an option of `Game.start`
 _SETTLING = 0.0001  # seconds after an event, in which its node finishes the step
 
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from autograder.play.game import TIME_MOVES, Game
-from autograder.play.goals import Choice, Move
+from autograder.report.viewer.recording import Choice, Move
 
 MAX_TEXT = 40  # characters that a player types into one field
 _MESSAGE_MOVES = "drop_message", "hold_message", "release_message"

@@ -22,13 +22,12 @@ from autograder.cluster.runner.settings import Settings
 from autograder.cluster.state_log import StateLog
 from autograder.play.failure import stop_of
 from autograder.play.game import LATENCY, TIME_MOVES, Game
-from autograder.play.goals import Move
 from autograder.play.inspection import Inspection, inspect_node
 from autograder.play.moves import valid_moves, valid_options
-from autograder.play.recording import File, Progress, Recording, Stop
 from autograder.play.run import Run
 from autograder.play.saved_test import source_of_test
 from autograder.play.shared_page import shared_page
+from autograder.report.viewer.recording import File, Move, Progress, Recording, Stop
 
 MAX_EVENTS = 200_000
 _SEEDS_TO_SHOW = 6  # that Show me tries

@@ -9,11 +9,11 @@ from typing import Any, TypeVar
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import VirtualEngine
 from autograder.play.game import TIME_MOVES, Game
-from autograder.play.goals import CannotShow, Director, Move
-from autograder.play.picture import Actor, Row
-from autograder.play.recording import Mark, Recording
+from autograder.play.goals import CannotShow, Director
 from autograder.play.saved_test import format_move
 from autograder.play.traffic import flights_of, prints_of
+from autograder.report.viewer.picture import Actor, Row
+from autograder.report.viewer.recording import Mark, Move, Recording
 
 MAX_MOVES = 200  # besides those that only let time pass
 MAX_SECONDS = 90

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 
-from autograder.play.goals import Choice, Move
+from autograder.report.viewer.recording import Choice, Move
 
 _TEST = '''\
 from autograder.testing import Cluster, {lab}, with_seed

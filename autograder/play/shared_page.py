@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from autograder.base.sanitize import escaped, script_json
 from autograder.play import stage
-from autograder.play.recording import Recording, Stop
 from autograder.report.render.html import content_security_policy
+from autograder.report.viewer.recording import Recording, Stop
 
 _PAGE = """\
 <!doctype html>

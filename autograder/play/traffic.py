@@ -14,11 +14,11 @@ from dataclasses import replace
 from autograder.base.sanitize import line
 from autograder.checkers.labels import describe_error, key_in
 from autograder.play.game import Game
-from autograder.play.picture import Label
-from autograder.play.recording import Flight, Print
 from autograder.report.diagram_input import Transmission, find_transmissions
 from autograder.report.events.messages import MessageIndex
 from autograder.report.logs.rows import printed_rows
+from autograder.report.viewer.picture import Label
+from autograder.report.viewer.recording import Flight, Print
 
 MAX_PRINTS = 5_000  # lines; the last ones are kept
 _MAX_TEXT, _MAX_DESCRIPTION = 18, 200  # characters

@@ -84,8 +84,8 @@ def run_exploration(
 
 def run_game(request: str, files: Mapping[str, str], send: Send) -> bool | None:
     """Send the "answer" to a `replay.Question` as JSON. Return None if the game has stopped."""
-    from autograder.play.recording import Recording
     from autograder.play.replay import Question, answer
+    from autograder.report.viewer.recording import Recording
 
     _write_solutions(files)
     testing.forbid_debugger()

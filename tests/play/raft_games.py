@@ -7,8 +7,8 @@ from unittest.mock import patch
 
 from autograder.cluster.member import State
 from autograder.play import replay
-from autograder.play.picture import Actor
 from autograder.play.replay import Question
+from autograder.report.viewer.picture import Actor
 from autograder.suites.raft.pictures.play import Game
 
 MOVES = {

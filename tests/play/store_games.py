@@ -7,8 +7,8 @@ from random import Random
 
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.settings import Settings
-from autograder.play.picture import Row
 from autograder.play.replay import Question, answer, game_of
+from autograder.report.viewer.picture import Row
 from autograder.testing import GIVEN, Verdict, run_test
 
 KEYS = "z", "z", "x", "e"

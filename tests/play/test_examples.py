@@ -5,9 +5,9 @@ import pytest
 
 from autograder.course.distribution.export import sources
 from autograder.play.examples import example_path
-from autograder.play.recording import Recording
 from autograder.play.replay import Question, demonstrate, game_of, playable_labs, record
 from autograder.play.shared_page import without_code
+from autograder.report.viewer.recording import Recording
 from tests.mutants.mutants import SOLUTIONS
 from tests.play.games import actors, reached
 

@@ -1,7 +1,7 @@
 """Helpers that compare each picture of a game with the memory of its nodes, which run inline."""
 
-from autograder.play.picture import Actor, Row
 from autograder.play.replay import game_of
+from autograder.report.viewer.picture import Actor, Row
 from tests.mutants.mutants import DESIGNS, SOLUTIONS
 from tests.play.games import mutant_root, play
 from tests.play.test_random_games import random_moves, with_message_faults

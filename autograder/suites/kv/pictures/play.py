@@ -8,7 +8,7 @@ from typing import NamedTuple
 from autograder.base.wording import format_value
 from autograder.checkers import MAYBE, Operation
 from autograder.play.goals import Goal
-from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color
+from autograder.report.viewer.picture import Actor, Button, Chip, Label, Place, Row, color
 from autograder.suites.kv.harness.store import start
 from autograder.suites.support.operations.requests import MISMATCH, MISSING
 from autograder.suites.support.pictures.store_game import StoreGame

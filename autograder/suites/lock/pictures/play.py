@@ -8,7 +8,7 @@ from autograder.base.wording import format_value, join_names
 from autograder.checkers import MAYBE
 from autograder.play import game
 from autograder.play.goals import Goal
-from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color
+from autograder.report.viewer.picture import Actor, Button, Chip, Label, Place, Row, color
 from autograder.suites.lock.harness.clients import Client
 from autograder.suites.lock.harness.critical_sections import start_resending
 from autograder.suites.support.pictures.store_traffic import RoundTrip, StoreTraffic, key_table

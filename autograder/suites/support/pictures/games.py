@@ -9,7 +9,7 @@ from string import ascii_lowercase
 from msgspec.structs import replace
 
 from autograder.play.game import Game
-from autograder.play.picture import Actor, Button
+from autograder.report.viewer.picture import Actor, Button
 from autograder.testkit import Cluster
 
 

@@ -12,7 +12,7 @@ from autograder.base.error_codes import error_name
 from autograder.base.wording import format_value
 from autograder.checkers import MAYBE, Operation
 from autograder.play.game import Game
-from autograder.play.picture import Actor, Button, Chip, Field, Place
+from autograder.report.viewer.picture import Actor, Button, Chip, Field, Place
 from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
 from autograder.suites.support.pictures.games import letter
 

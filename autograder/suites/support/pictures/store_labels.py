@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from autograder.base.wording import format_value
-from autograder.play.picture import Label
+from autograder.report.viewer.picture import Label
 from autograder.suites.support.operations.wire import StoreBody
 
 _LONGEST_WORD = 6  # characters of a key or value on a traveling message

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from autograder.base.wording import counted, format_value
 from autograder.checkers import MAYBE
 from autograder.play.game import Game
-from autograder.play.picture import Chip, Label, Row
+from autograder.report.viewer.picture import Chip, Label, Row
 from autograder.suites.support.operations.wire import StoreBody, decode_body
 from autograder.suites.support.pictures.store_labels import label_of
 from autograder.testkit import Event, Message

@@ -9,8 +9,8 @@ from autograder.base.sanitize import line
 from autograder.base.wording import join_names
 from autograder.play import game
 from autograder.play.goals import Goal
-from autograder.play.picture import Actor, Button, Chip, Label, Place, Row, color, latest
-from autograder.play.recording import Pace
+from autograder.report.viewer.picture import Actor, Button, Chip, Label, Place, Row, color, latest
+from autograder.report.viewer.recording import Pace
 from autograder.suites.mapreduce.checks.output import read_output
 from autograder.suites.mapreduce.harness.job import Job
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, Task

@@ -14,7 +14,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from autograder.play.game import LATENCY
-from autograder.play.picture import Label
+from autograder.report.viewer.picture import Label
 from autograder.suites.mapreduce.harness.call_log import Marker
 from autograder.suites.mapreduce.harness.job import Job
 from autograder.suites.mapreduce.harness.protocol import (

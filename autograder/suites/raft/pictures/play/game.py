@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, suppress
 
 from autograder.base.catalog import SUITES
-from autograder.play.picture import Actor, Button, Field, Label, Row, ring
-from autograder.play.recording import Option, Pace
+from autograder.report.viewer.picture import Actor, Button, Field, Label, Row, ring
+from autograder.report.viewer.recording import Option, Pace
 from autograder.suites.raft.harness.group import RAFT, Group
 from autograder.suites.raft.harness.timing import MAX_ELECTION_TIMEOUT, MAX_HEARTBEAT_GAP
 from autograder.suites.raft.harness.wire import RequestVote

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from autograder.base.sanitize import line
-from autograder.play.picture import Chip, Label, color
+from autograder.report.viewer.picture import Chip, Label, color
 from autograder.suites.raft.harness.wire import (
     AppendEntries,
     InstallSnapshot,

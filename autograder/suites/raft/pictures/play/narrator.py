@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from autograder.play.recording import Line
+from autograder.report.viewer.recording import Line
 from autograder.suites.raft.pictures.play import facts
 from autograder.suites.raft.pictures.play.labels import listed, name_of
 from autograder.suites.raft.pictures.play.logs import LogEntry

@@ -7,8 +7,8 @@ from contextlib import AbstractContextManager
 
 from autograder.checkers import Operation, VersionedStore
 from autograder.play.goals import Goal
-from autograder.play.picture import Actor, Label, Place, Row
-from autograder.play.recording import Pace
+from autograder.report.viewer.picture import Actor, Label, Place, Row
+from autograder.report.viewer.recording import Pace
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.harness.group import CLERK, start_group
 from autograder.suites.replicated.pictures.play.replicas import Replicas

@@ -11,7 +11,7 @@ from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 
 from autograder.base.sanitize import line
-from autograder.play.picture import Chip, Row, color, latest
+from autograder.report.viewer.picture import Chip, Row, color, latest
 from autograder.suites.replicated.pictures.play.commands import Commands, command_in
 from autograder.suites.support.groups.fake_raft import LogEntry, Server
 from autograder.suites.support.groups.simulated_group import SimulatedGroup

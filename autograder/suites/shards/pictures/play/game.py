@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable, Iterator
 from autograder.base.wording import counted
 from autograder.checkers import Operation
 from autograder.play.goals import Goal
-from autograder.play.picture import Actor, Button, Label, Place, Row
-from autograder.play.recording import Pace
+from autograder.report.viewer.picture import Actor, Button, Label, Place, Row
+from autograder.report.viewer.recording import Pace
 from autograder.suites.shards.harness.configs import Config
 from autograder.suites.shards.harness.deployment import deploy
 from autograder.suites.shards.pictures.play import grid

@@ -7,7 +7,7 @@ from itertools import groupby
 
 from autograder.base.sanitize import line
 from autograder.base.wording import counted, format_value, join_names
-from autograder.play.picture import Chip, Row, color
+from autograder.report.viewer.picture import Chip, Row, color
 from autograder.suites.shards.harness.configs import SHARDS, Config
 from autograder.suites.shards.pictures.play.holdings import Copy, Phase
 

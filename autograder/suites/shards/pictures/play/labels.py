@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.play.picture import Label
+from autograder.report.viewer.picture import Label
 from autograder.suites.shards.harness.configs import Config
 from autograder.suites.support.operations.wire import decode_body
 from autograder.suites.support.pictures.store_labels import label_of

@@ -6,12 +6,14 @@ everything in it has a time, and the stage shows nothing before then. `stage/typ
 
 from __future__ import annotations
 
-from typing import Literal, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 import msgspec
 
-from autograder.play.goals import Choice, Move
-from autograder.play.picture import Actor, Label, Row
+from autograder.report.viewer.picture import Actor, Label, Row
+
+Move = tuple[Any, ...]  # the name of a method of `Game`, and its arguments
+Choice = int | bool  # the value of an option of `Game.start`
 
 
 class Pace(msgspec.Struct, frozen=True):
