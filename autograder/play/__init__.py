@@ -16,7 +16,7 @@ failure.py      the report of a run that has failed
 saved_test.py   the moves as a pytest test
 shared_page.py  a recording as one HTML file, without anything that reveals the code
 examples.py     the stored recordings of our solutions
-stage/          the renderer that the workspace, the notebook, the book and that file all use
+scripts/        the JavaScript that makes the viewer playable, in the workspace and in a notebook
 
 A game draws from messages and the lab's interfaces, so it looks right for any design. Drawing must
 not change the run, because a saved test repeats the run without drawing.

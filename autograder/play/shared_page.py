@@ -5,8 +5,8 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from autograder.base.sanitize import escaped, script_json
-from autograder.play import stage
 from autograder.report.render.html import content_security_policy
+from autograder.report.viewer import scripts
 from autograder.report.viewer.recording import Recording, Stop
 
 _PAGE = """\
@@ -49,11 +49,11 @@ def without_code(recording: Recording) -> Recording:
 
 def shared_page(recording: Recording) -> str:
     """Return the page."""
-    script = stage.script("viewer") + _START
+    script = scripts.script(scripts.VIEWER) + _START
     return _PAGE.format(
         policy=content_security_policy(script),
         title=escaped(f"{recording.title}: a recorded game"),
-        style=stage.style(),
+        style=scripts.style(),
         recording=script_json(without_code(recording)),
         script=script,
     )

@@ -39,7 +39,11 @@ def flights_of(game: Game) -> tuple[list[Flight], list[Label]]:
         ended = each.last if each.arrived or each.lost else None
         number = numbers.setdefault(label, len(numbers))
         route = message.src, message.dest, message.type
-        flights.append(Flight(*route, number, each.sent, ended, bool(each.lost), is_routine, holds))
+        flights.append(
+            Flight(
+                *route, number, each.sent, ended, bool(each.lost), is_routine, holds, message.number
+            )
+        )
     clean = [
         Label(line(e.text, _MAX_TEXT), line(e.description, _MAX_DESCRIPTION), e.kind)
         for e in numbers

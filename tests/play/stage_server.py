@@ -9,8 +9,9 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.play import stage
 from autograder.play.replay import Question, answer
+from autograder.play.scripts import PLAYER
+from autograder.report.viewer import scripts
 from tests.mutants.mutants import SOLUTIONS
 
 HOST = """
@@ -36,8 +37,8 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         head = '<meta charset="utf-8"><meta name="viewport" content="width=device-width">'
         head += "<title>Stage</title>"
-        style = f"<style>:root {{ color-scheme: light dark }} body {{ margin: 0 }} {stage.style()}</style>"
-        script = f'<script type="module">{stage.script("player")}{HOST}</script>'
+        style = f"<style>:root {{ color-scheme: light dark }} body {{ margin: 0 }} {scripts.style()}</style>"
+        script = f'<script type="module">{scripts.script(PLAYER)}{HOST}</script>'
         page = f'<!doctype html><html lang="en">{head}{style}<main aria-busy="true"></main>{script}'
         self.reply("text/html", page.encode())
 

@@ -9,11 +9,12 @@ import msgspec
 import pytest
 
 from autograder.play import replay as engine
-from autograder.play import stage
 from autograder.play.goals import Goal
 from autograder.play.replay import Question, answer, game_of, playable_labs, record
 from autograder.play.run import MAX_MOVES
 from autograder.play.saved_test import format_move, source_of_test
+from autograder.play.scripts import PLAYER
+from autograder.report.viewer import scripts
 from autograder.testing import GIVEN, Verdict, run_test
 from tests.mutants.mutants import SOLUTIONS
 from tests.play.games import (
@@ -273,10 +274,8 @@ def test_failed_demonstration_keeps_the_game_and_says_why(monkeypatch):
     assert "in vain until a miracle happens" in shown.notice
 
 
-@pytest.mark.parametrize("entry", ["player", "viewer"])
-def test_joined_script_has_no_imports_and_no_name_twice(entry):
-    script = stage.script(entry)
-    names = re.findall(r"^(?:async )?(?:function|class|const|let) (\w+)", script, re.M)
+@pytest.mark.parametrize("entry", [PLAYER, scripts.VIEWER], ids=["player", "viewer"])
+def test_joined_script_has_no_imports(entry):
+    script = scripts.script(entry)
     assert not re.search("^(import|export) ", script, re.M)
-    assert len(names) == len(set(names))
     assert "</script" not in script

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from autograder.base.sanitize import escaped, script_json
-from autograder.play import stage
+from autograder.report.viewer import scripts
 
 # Front ends run an output's script in different places, so it cannot find its own output. Instead it
 # shows every recording that is still waiting. Showing one replaces the element that holds its data.
@@ -19,8 +19,8 @@ def recording_output(recording: object, label: str, text: str) -> dict[str, str]
     """Return an output that shows a recording below `label`, or only `text` where scripts do not run."""
     data = script_json({"recording": recording, "label": label})
     html = (
-        f'<style>{stage.style()}</style><div class="play-recording"><p>{escaped(text)}</p>'
+        f'<style>{scripts.style()}</style><div class="play-recording"><p>{escaped(text)}</p>'
         f'<script type="application/json">{data}</script></div>'
-        f'<script type="module">{stage.script("viewer")}{_SHOW_ALL}</script>'
+        f'<script type="module">{scripts.script(scripts.VIEWER)}{_SHOW_ALL}</script>'
     )
     return {"text/html": html, "text/plain": text}

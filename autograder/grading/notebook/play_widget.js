@@ -1,6 +1,6 @@
 // The stage in a notebook, with a `Host` that sends its questions to the kernel. play_session.py replies.
-/** @import { Game, GameFile, Host, Question } from "../../play/stage/types.js" */
-import { Player } from "../../play/stage/player.js";
+/** @import { Game, GameFile, Host, Question } from "../../report/viewer/scripts/types.js" */
+import { Player } from "../../play/scripts/player.js";
 
 /** @typedef {{version: string, isStub: boolean}} Code */
 /** @typedef {{id: string, code: Code, result?: string, error?: string}} Reply */

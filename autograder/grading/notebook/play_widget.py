@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 from typing import Any
 
@@ -10,20 +9,7 @@ import anywidget
 import traitlets
 
 from autograder.grading.notebook.play_session import Session, read_example
-from autograder.play import stage
-
-_IMPORT = re.compile(r'^import (\{[\w, ]+\}) from "\.\./\.\./play/stage/(\w+)\.js";$', re.M)
-
-
-def _module() -> str:
-    """Return `play_widget.js` with the stage in place of its import, because a widget is one module."""
-    source = Path(__file__).with_suffix(".js").read_text("utf-8")
-    return _IMPORT.sub(
-        lambda match: (
-            f"const {match[1]} = (() => {{\n{stage.script(match[2])}return {match[1]};\n}})();"
-        ),
-        source,
-    )
+from autograder.report.viewer import scripts
 
 
 class PlayWidget(anywidget.AnyWidget):
@@ -35,8 +21,8 @@ class PlayWidget(anywidget.AnyWidget):
         game: The game that the front end has stored last, or None.
     """
 
-    _esm = _module()
-    _css = stage.style() + Path(__file__).with_suffix(".css").read_text("utf-8")
+    _esm = scripts.script(Path(__file__).with_suffix(".js"))
+    _css = scripts.style() + Path(__file__).with_suffix(".css").read_text("utf-8")
     setup = traitlets.Dict().tag(sync=True)
     code = traitlets.Dict().tag(sync=True)
     game = traitlets.Dict(default_value=None, allow_none=True).tag(sync=True)

@@ -1,7 +1,7 @@
 """The format of a recording, which is all that the stage knows about a game.
 
 Times are in microseconds. A recording usually extends beyond the moment that the player sees, so
-everything in it has a time, and the stage shows nothing before then. `stage/types.js` mirrors this module.
+everything in it has a time, and the stage shows nothing before then. `scripts/types.js` mirrors this module.
 """
 
 from __future__ import annotations
@@ -56,6 +56,7 @@ class Flight(msgspec.Struct, array_like=True):
         is_lost: Whether it was lost then.
         is_routine: Whether Next event skips it, and the list only counts it.
         holds: The times at which the player held and released it, alternately.
+        message: Its number in the trace, by which the other views and the debugger refer to it.
     """
 
     src: str
@@ -67,6 +68,7 @@ class Flight(msgspec.Struct, array_like=True):
     is_lost: bool
     is_routine: bool
     holds: list[int]
+    message: int
 
 
 class Line(NamedTuple):

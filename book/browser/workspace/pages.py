@@ -20,9 +20,10 @@ from autograder.base.main_path import MAIN_LABS, WARM_UP_PAGE, lab_label
 from autograder.base.sanitize import script_json
 from autograder.cluster.runner.decorators import Citation, citations_of, fallback_of
 from autograder.grading.tests import all_tests
-from autograder.play import stage
 from autograder.play.examples import example_path
 from autograder.play.replay import game_of, playable_labs
+from autograder.play.scripts import PLAYER
+from autograder.report.viewer import scripts
 from book.browser.pack import SITE_DIRECTORY
 from book.browser.workspace.handout import anchors, render_handout, render_warm_up_handout
 from book.browser.workspace.steps import Step, ending_of, mode_switch_of, steps_of
@@ -164,8 +165,8 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
     directory.mkdir(parents=True, exist_ok=True)
     for file in SCRIPTS:
         shutil.copyfile(file, directory / file.name)
-    (directory / "stage.js").write_text(stage.script("player") + "export { Player };\n", "utf-8")
-    (directory / "stage.css").write_text(stage.style(), "utf-8")
+    (directory / "stage.js").write_text(scripts.script(PLAYER) + "export { Player };\n", "utf-8")
+    (directory / "stage.css").write_text(scripts.style(), "utf-8")
     template = Template((HERE / "page.html").read_text(encoding="utf-8"))
     for workspace in workspaces:
         for goal, address in _recordings(workspace.lab).items():

@@ -1,5 +1,5 @@
 // The Play tab: the host of the stage's player, which replays the game after each edit.
-/** @import { GameFile, Host } from "../../../autograder/play/stage/types.js" */
+/** @import { GameFile, Host } from "../../../autograder/report/viewer/scripts/types.js" */
 import { element } from "../dom.js";
 import { allFiles } from "../editors.js";
 import { pythonIdle, setStatus, startPython } from "../python.js";

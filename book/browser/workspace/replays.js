@@ -1,5 +1,5 @@
 // The game's questions to Python, which the game shares with the tests and the demos.
-/** @import { Question } from "../../../autograder/play/stage/types.js" */
+/** @import { Question } from "../../../autograder/report/viewer/scripts/types.js" */
 import { callPython, exclusively, pythonIdle, restart, setStatus, startPython } from "../python.js";
 import { lab } from "./lab.js";
 

@@ -1,5 +1,5 @@
 // The dialog of a game's button "Save as a test", and the download of a game's file.
-/** @import { GameFile } from "../../../autograder/play/stage/types.js" */
+/** @import { GameFile } from "../../../autograder/report/viewer/scripts/types.js" */
 import { button, element } from "../dom.js";
 import { openDialog, primaryButton } from "./dialog.js";
 import { lab } from "./lab.js";

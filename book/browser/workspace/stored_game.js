@@ -1,5 +1,5 @@
 // The lab's game between visits. A reloaded tab keeps its own game, and a new tab gets the one that changed last.
-/** @import { Game } from "../../../autograder/play/stage/types.js" */
+/** @import { Game } from "../../../autograder/report/viewer/scripts/types.js" */
 import { loadRecord, RESULTS, saveRecord } from "../storage.js";
 import { lab } from "./lab.js";
 

@@ -1,7 +1,6 @@
 // A whole screen: the controls of time, the scene, and the panels below it. It plays a recording, and leaves moves to its owner.
 /** @import { Selection } from "./scene.js" */
-/** @import { Inspection, Move, Recording } from "./types.js" */
-import { messageMove } from "./history.js";
+/** @import { Flight, Inspection, Move, Recording } from "./types.js" */
 import { formatTime, make, makeButton, setAttributes, setEnabled, setText } from "./html.js";
 import { Inspector } from "./inspector.js";
 import { MessageList } from "./message_list.js";
@@ -16,6 +15,7 @@ const NOTHING = { actor: "", message: -1 };
 /**
  * @typedef {object} Owner The game behind a screen.
  * @property {(move: Move) => void} move
+ * @property {(verb: string, flight: Flight, reel: Reel, time: number) => void} moveMessage
  * @property {(time: number) => Promise<void>} extend Resolve when the recording reaches a time, or cannot.
  * @property {() => void} onDraw
  * @property {(text: string) => void} remark Say something about the current moment.
@@ -141,7 +141,7 @@ export class Screen {
   /** @param {string} verb */
   moveMessage(verb) {
     const { reel, time } = this.playhead, flight = this.selectedFlight();
-    if (reel && flight) this.owner?.move(messageMove(verb, flight, reel, Math.round(time)));
+    if (reel && flight) this.owner?.moveMessage(verb, flight, reel, Math.round(time));
     this.deselect();
   }
 

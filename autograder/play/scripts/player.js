@@ -1,10 +1,10 @@
 // The entry point for a playable game. It keeps the moves, and asks its host for a new recording after each change.
-/** @import { Game, Host, Move, Options, Question, Recording } from "./types.js" */
+/** @import { Game, Host, Move, Options, Question, Recording } from "../../report/viewer/scripts/types.js" */
 import { Goals } from "./goals.js";
-import { countMoves, isGame, movesUntil, newGame, withoutLastMove } from "./history.js";
-import { make, prefersStillness, setText } from "./html.js";
+import { countMoves, isGame, messageMove, movesUntil, newGame, withoutLastMove } from "./history.js";
+import { make, prefersStillness, setText } from "../../report/viewer/scripts/html.js";
 import { Questions } from "./questions.js";
-import { Screen } from "./screen.js";
+import { Screen } from "../../report/viewer/scripts/screen.js";
 import { Notice, Toolbar } from "./toolbar.js";
 
 const AHEAD = 2.2e6; // microseconds that are recorded beyond the moment on the stage; tests/bench/play.py has the same
@@ -57,6 +57,7 @@ export class Player {
     /** @type {Screen} */
     this.screen = new Screen({
       move: (move) => this.move(move),
+      moveMessage: (...choice) => this.move(messageMove(...choice)),
       extend: (time) => this.extend(time),
       onDraw: () => this.onDraw(),
       remark: (text) => this.remark.show(text, {}, `at ${this.playhead.time}`),

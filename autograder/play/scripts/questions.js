@@ -1,5 +1,5 @@
 // The questions to a game's host. They are asked one at a time, and only answers about the latest moves and code count.
-/** @import { Host, Question } from "./types.js" */
+/** @import { Host, Question } from "../../report/viewer/scripts/types.js" */
 
 const SLOW_MS = 2_000;
 

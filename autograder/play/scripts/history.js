@@ -1,7 +1,7 @@
 // A game's list of moves, and how a new move continues from any moment.
-/** @import { Reel } from "./reel.js" */
-/** @import { Flight, Game, Move, Recording } from "./types.js" */
-import { isUnderway } from "./reel.js";
+/** @import { Reel } from "../../report/viewer/scripts/reel.js" */
+/** @import { Flight, Game, Move, Recording } from "../../report/viewer/scripts/types.js" */
+import { isUnderway } from "../../report/viewer/scripts/reel.js";
 
 /** @type {(seed?: number, options?: Game["options"]) => Game} */
 export const newGame = (seed = 1, options = {}) => ({ seed, options, moves: [], time: 0, horizon: 0 });

@@ -1,6 +1,6 @@
 // The suggestions and challenges: a row of their titles, and the text, hint and buttons of the chosen one.
-/** @import { Goal, Options, Recording } from "./types.js" */
-import { make, makeButton, setAttributes, setChildren, setText } from "./html.js";
+/** @import { Goal, Options, Recording } from "../../report/viewer/scripts/types.js" */
+import { make, makeButton, setAttributes, setChildren, setText } from "../../report/viewer/scripts/html.js";
 
 export class Goals {
   /** @param {{show: (id: string) => void, setUp: (options: Options) => void, redraw: () => void}} actions */

@@ -1,6 +1,6 @@
 // The controls of a whole game, above the stage, and a line for notices below it.
-/** @import { Game, Options, Recording } from "./types.js" */
-import { make, makeButton, setAttributes, setChildren } from "./html.js";
+/** @import { Game, Options, Recording } from "../../report/viewer/scripts/types.js" */
+import { make, makeButton, setAttributes, setChildren } from "../../report/viewer/scripts/html.js";
 
 export class Toolbar {
   /** @param {{restart: (changes: {seed?: number, options?: Options}) => void, save: () => void, share: () => void}} actions */

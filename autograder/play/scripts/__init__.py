@@ -1,0 +1,12 @@
+"""The JavaScript modules that make the viewer playable.
+
+player.js     `Player`, the entry point for a game whose moves a `Host` replays
+history.js    how a new move continues from any moment
+questions.js  the queue of questions to the host
+goals.js      the suggestions and challenges
+toolbar.js    the options, Reset, Save, Share and the notices
+"""
+
+from pathlib import Path
+
+PLAYER = Path(__file__).with_name("player.js")
