@@ -169,6 +169,43 @@ class Parts(msgspec.Struct, frozen=True, omit_defaults=True):
         return Parts(self.message, self.traceback, self.tasks)
 
 
+class Action(enum.Enum):
+    """What a node or a client did in an event that a check rejected.
+
+    Attributes:
+        SENT: It sent a wrong request or reply.
+        RECEIVED: It received a message that should have had an effect, and had none.
+        RETURNED: One of its operations returned a wrong result, or never returned.
+        TOLD: It notified the test of something wrong, such as a command that it applied.
+        WROTE: It changed a file wrongly.
+    """
+
+    SENT = "sent"
+    RECEIVED = "received"
+    RETURNED = "returned"
+    TOLD = "told"
+    WROTE = "wrote"
+
+
+class Rejected(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An event that a check rejected, from which the search for the faulty line begins.
+
+    Attributes:
+        action: The kind of the event.
+        node: The ID of the node or client that acted.
+        time: The event's time in microseconds. For an operation, it is the time of its return, or
+            that of its call if it never returned.
+        message: The number of the message that was sent or received.
+        operation: The index in the history of the operation that returned.
+    """
+
+    action: Action
+    node: str
+    time: int
+    message: int | None = None
+    operation: int | None = None
+
+
 class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     """The facts about a failed run. A field is empty if the check cannot know its value.
 
@@ -199,6 +236,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
         parts: The parts of the failure's text.
         clause: The title of the special case of `rule` that the program broke.
         missing_file: A file of a lower lab, which the test needs and the student does not have.
+        rejected: The events of the student's nodes that the check rejected, the most important first.
     """
 
     kind: Kind
@@ -225,6 +263,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     parts: Parts | None = None
     clause: str = ""
     missing_file: str = ""
+    rejected: tuple[Rejected, ...] = ()
 
 
 def case_prefix(cases: Sequence[str]) -> str:
