@@ -15,7 +15,7 @@ from autograder.cluster.errors import Unsupported
 from autograder.cluster.network_profile import NetworkProfile
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.rules import Rule
-from autograder.cluster.trace import Message
+from autograder.cluster.trace import Event, Message
 from labs.node.messages import DECODE_ERRORS, Header
 
 _MIN_DELAY, MAX_DELAY = 50, 500  # the latency of a healthy link, in microseconds
@@ -213,7 +213,8 @@ class Network:
 
     def _note(self, kind: str, installed: InstalledRule) -> None:
         """Record in the trace that a fault begins or ends."""
-        self._trace.add(self._cluster.engine.now, kind, "", detail=installed.what)
+        now, links = self._cluster.engine.now, rules.links_cut_by(installed.rule)
+        self._trace.record(Event(now, kind, "", detail=installed.what, links=links))
 
     def heal(self) -> None:
         """Remove all rules."""

@@ -13,9 +13,10 @@ is given.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Sequence
+from itertools import permutations, product
 from random import Random
 
-from autograder.cluster.trace import Message
+from autograder.cluster.trace import ANYONE, Link, Message
 
 __all__ = [  # the public names, available as `autograder.testing.rules`
     "LOST", "PASS", "Rule", "chain", "cut", "delay", "described", "duplicate", "lose", "lose_all",
@@ -49,6 +50,16 @@ def described(what: str, rule: Rule) -> Rule:
 def describe(rule: Rule) -> str:
     """Return a rule's description, or a generic one if it has none."""
     return getattr(rule, "what", "") or UNNAMED
+
+
+def links_cut_by(rule: Rule) -> tuple[Link, ...]:
+    """Return the links on which a rule is known to drop every message, for pictures."""
+    return getattr(rule, "links", ())
+
+
+def _cutting(links: Iterable[Link], rule: Rule) -> Rule:
+    setattr(rule, "links", tuple(sorted(links)))  # noqa: B010
+    return rule
 
 
 def lose(probability: float) -> Rule:
@@ -125,10 +136,11 @@ def unreliable(loss: float = LOSS, most: float = SHORT_DELAY) -> Rule:
 
 def cut(sources: Collection[str], dests: Collection[str]) -> Rule:
     """Return a rule that drops messages from `sources` to `dests`, in that direction only."""
-    return described(
+    rule = described(
         f"{names(sources)} cannot reach {names(dests)}",
         lambda message, random: LOST if message.src in sources and message.dest in dests else PASS,
     )
+    return _cutting(product(sources, dests), rule)
 
 
 def partition(*groups: Collection[str]) -> Rule:
@@ -141,7 +153,12 @@ def partition(*groups: Collection[str]) -> Rule:
         sides = [g for g in groups if (message.src in g) != (message.dest in g)]
         return LOST if len(sides) > 1 else PASS
 
-    return described(_describe_partition(groups), rule)
+    links = (
+        link
+        for one, other in permutations(map(set, groups), 2)
+        for link in product(one - other, other - one)
+    )
+    return _cutting(links, described(_describe_partition(groups), rule))
 
 
 def _describe_partition(groups: Sequence[Collection[str]]) -> str:
@@ -159,7 +176,11 @@ def only(rule: Rule, among: Collection[str]) -> Rule:
         concerned = message.src in among or message.dest in among
         return rule(message, random) if concerned else PASS
 
-    return described(f"on the links of {names(among)}: {describe(rule)}", limited)
+    if rule is lose_all:
+        links = [*product(among, [ANYONE]), *product([ANYONE], among)]
+    else:
+        links = [link for link in links_cut_by(rule) if any(node in among for node in link)]
+    return _cutting(links, described(f"on the links of {names(among)}: {describe(rule)}", limited))
 
 
 def chain(*rules: Rule) -> Rule:

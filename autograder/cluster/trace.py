@@ -14,6 +14,8 @@ from autograder.base.error_codes import ErrorTable
 from autograder.base.wording import format_call
 from autograder.cluster.crash_points import FileAccess
 
+Link = tuple[str, str]  # the IDs of a sender and a recipient, or `ANYONE`
+ANYONE = ""
 _decode_list = msgspec.json.Decoder(list[Any]).decode
 
 
@@ -85,6 +87,7 @@ class Event(msgspec.Struct, frozen=True, gc=False):
         call: The method's `name` and `args`, for an `ask` event.
         access: The `FileAccess` of a `file` or `disk` event, or the one that a `crash` has prevented.
         reason: The `Reason` for a `crash`, `exit` or `drop`, if it is one of those.
+        links: For a `cut` or `heal` event, the links on which the fault drops every message.
         exit_code: The code of an `exit` event, if the program has exited by itself.
     """
 
@@ -98,6 +101,7 @@ class Event(msgspec.Struct, frozen=True, gc=False):
     access: FileAccess | None = None
     reason: Reason | None = None
     exit_code: int | None = None
+    links: tuple[Link, ...] = ()
 
     @property
     def program(self) -> str:

@@ -3,23 +3,24 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Hashable
-from typing import Any, TypeVar
+from collections.abc import Awaitable, Callable
+from typing import Any
 
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import VirtualEngine
 from autograder.play.game import TIME_MOVES, Game
 from autograder.play.goals import CannotShow, Director
+from autograder.play.prints import prints_of
 from autograder.play.saved_test import format_move
-from autograder.play.traffic import flights_of, prints_of
-from autograder.report.viewer.picture import Actor, Row
+from autograder.report.diagram_input import find_transmissions
 from autograder.report.viewer.recording import Mark, Move, Recording
+from autograder.report.viewer.tracks import Tracks
+from autograder.report.viewer.traffic import flights_of
 
 MAX_MOVES = 200  # besides those that only let time pass
 MAX_SECONDS = 90
 # A picture is taken before each gap between events, and at least this often. Both are in microseconds.
 _GAP, _LONGEST_BURST = 300, 1_000
-PartT = TypeVar("PartT", Actor, Row)
 
 
 class _LimitReached(Exception):
@@ -40,8 +41,7 @@ class Run:
         self.recording, self.limit, self.made, self.missed = recording, "", 0, ""
         self._class, self._until = game, until
         self._burst: int | None = None  # the time of the first event since the last picture
-        self._actors: dict[Hashable, list[tuple[int, Actor | None]]] = {}
-        self._rows: dict[Hashable, list[tuple[int, Row | None]]] = {}
+        self._tracks = Tracks()
 
     async def play(self, cluster: Cluster) -> None:
         """Make the moves."""
@@ -115,25 +115,17 @@ class Run:
     def _draw(self) -> None:
         now = self.recording.end = self._game.cluster.engine.now
         self._game.update()
-        parts = [*self._game.picture()]
-        _extend(self._actors, {p.id: p for p in parts if isinstance(p, Actor)}, now)
-        _extend(self._rows, {(p.table, p.label): p for p in parts if isinstance(p, Row)}, now)
+        self._tracks.draw(self._game.picture(), now)
 
     def _finish(self) -> None:
         game, recording = self._game, self.recording
         self._draw()
-        recording.actors, recording.rows = [*self._actors.values()], [*self._rows.values()]
-        recording.flights, recording.labels = flights_of(game)
+        recording.actors, recording.rows = self._tracks.actors, self._tracks.rows
+        sent, holds = find_transmissions(game.cluster.trace.events), game.in_flight.holds
+        touched = game.in_flight.dropped | holds.keys()
+        recording.flights, recording.labels = flights_of(
+            sent, [*game.cluster.history], game.describe, touched, holds
+        )
         recording.narration, recording.prints = [*game.narration], prints_of(game)
         for goal in recording.goals:
             goal.reached = game.reached.get(goal.id)
-
-
-def _extend(
-    tracks: dict[Hashable, list[tuple[int, PartT | None]]], parts: dict[Any, PartT], now: int
-) -> None:
-    """Add each part that has appeared, changed or disappeared to its track."""
-    for key in tracks | parts:
-        track, part = tracks.setdefault(key, []), parts.get(key)
-        if not track or track[-1][1] != part:
-            track.append((now, part))

@@ -82,6 +82,14 @@ class Scene:
         return self.failure.cases if self.failure else ()
 
     @property
+    def moment(self) -> int:
+        """The time of the mistake if the failure has one, or else the end of the run."""
+        if self.failure and self.failure.rejected:
+            return self.failure.rejected[0].time
+        moment = self.failure.moment if self.failure else None
+        return end_time(self) if moment is None else moment
+
+    @property
     def headline(self) -> str:
         """The first line of the failure message, without those labels."""
         return self.seen.removeprefix(case_prefix(self.cases)).partition("\n")[0]

@@ -60,6 +60,18 @@ def node_events(scene: Scene, mail: MessageIndex) -> Iterator[DiagramEvent]:
         seen_nodes.add(event.node)
 
 
+def describe_event(event: Event, node: str, is_restart: bool) -> str:
+    """Return a sentence for an event of `node` that is not a message, or "" if it is hidden."""
+    if _is_fake_raft_control(event):
+        return ""
+    if event.kind == "ask":
+        return f"The test calls {line(event.detail, MAX_DETAIL)} on {node}"
+    text = _node_event(event, node, is_restart).text
+    if not node:
+        return f"{text[:1].upper()}{text[1:]}"
+    return f"{node}: {text}" if event.kind in _FILE_KINDS else f"{node} {text}"
+
+
 def _describe_file_operation(access: FileAccess) -> str:
     """Describe a file or disk operation: `rename a.new to a`, `sync the directory`."""
     verb = access.event.removeprefix("disk.").removeprefix("os.")

@@ -81,7 +81,8 @@ class Actor(msgspec.Struct, frozen=True, omit_defaults=True):
         place: Its position.
         chips: One or two pieces of state, such as a call's result. More belong in a `Row`.
         buttons: Its buttons, in the same order in every picture.
-        look: A `color`, and any of `leader`, `candidate`, `down`, `paused`, `isolated` and `client`.
+        look: A `color`, and any of `leader`, `candidate`, `down`, `paused`, `isolated`, `client`,
+            `scripted` (a part of the test) and `small` (in a crowd, with a status only while selected).
         note: A second line on its disc, such as "term 2".
         address: Its name in messages, if that is not `id`.
         links: The IDs of the actors to which a line is drawn.
@@ -137,10 +138,12 @@ def latest(chips: Sequence[Chip], number: int) -> list[Chip]:
 
 
 def ring(number: int) -> list[Place]:
-    """Return the places of an odd number of actors in a ring that fills the stage, from the top."""
+    """Return the places of three or more actors in a ring that fills the stage, from the top."""
     angles = [2 * math.pi * n / number for n in range(number)]
     xs, ys = [math.sin(each) for each in angles], [1 - math.cos(each) for each in angles]
     sides: list[Side] = ["above", *("right" if x > 0 else "left" for x in xs[1:])]
+    if number % 2 == 0:
+        sides[number // 2] = "below"
     return [
         Place(round(50 + 50 * x / max(xs)), round(100 * y / max(ys)), side)
         for x, y, side in zip(xs, ys, sides, strict=True)

@@ -143,9 +143,9 @@ class Recording(msgspec.Struct, tag="recording", tag_field="is", kw_only=True):
 
     lab: str
     title: str
-    seed: int
-    options: dict[str, Choice]
-    moves: list[Move]
+    seed: int = 0
+    options: dict[str, Choice] = {}
+    moves: list[Move] = []
     notice: str = ""
     offered: list[Option] = []
     legend: str

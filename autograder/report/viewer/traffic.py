@@ -1,4 +1,4 @@
-"""The messages and the printed output of a recording.
+"""The messages of a recording, with their labels.
 
 Heartbeats and polls would bury the few messages that matter. So an exchange is *routine* if it only
 repeats the previous one between the same two nodes: the same request for the same call, with the same
@@ -8,42 +8,51 @@ is the poll that finally finds the lock free.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
 from autograder.base.sanitize import line
+from autograder.checkers.history import Operation
 from autograder.checkers.labels import describe_error, key_in
-from autograder.play.game import Game
-from autograder.report.diagram_input import Transmission, find_transmissions
+from autograder.cluster.trace import Message
+from autograder.report.diagram_input import Transmission
 from autograder.report.events.messages import MessageIndex
-from autograder.report.logs.rows import printed_rows
 from autograder.report.viewer.picture import Label
-from autograder.report.viewer.recording import Flight, Print
+from autograder.report.viewer.recording import Flight
 
-MAX_PRINTS = 5_000  # lines; the last ones are kept
 _MAX_TEXT, _MAX_DESCRIPTION = 18, 200  # characters
 
 
-def flights_of(game: Game) -> tuple[list[Flight], list[Label]]:
-    """Return all messages so far, and the labels to which they refer."""
-    sent = find_transmissions(game.cluster.trace.events)
-    labels = [*_labels(game, sent)]
+def flights_of(
+    sent: Sequence[Transmission],
+    operations: Sequence[Operation],
+    describe: Callable[[Message], Label | None],
+    notable: Collection[int],
+    holds: Mapping[int, list[int]],
+) -> tuple[list[Flight], list[Label]]:
+    """Return a flight for each message, and the labels to which they refer.
+
+    Args:
+        sent: The messages.
+        operations: The run's history.
+        describe: A function that returns the lab's label for a message, or None for the generic one.
+        notable: The numbers of the messages that are never routine.
+        holds: By message number, the times at which a player held and released it.
+    """
+    labels = [*_labels(sent, operations, describe)]
     repeated = _repeated(sent, labels)
     numbers: dict[Label, int] = {}
     flights = []
     for each, label in zip(sent, labels, strict=True):
-        message = each.message
-        holds = game.in_flight.holds.get(message.number, [])
-        is_touched = bool(holds) or message.number in game.in_flight.dropped
-        is_routine = (label.is_routine or message.number in repeated) and not is_touched
-        ended = each.last if each.arrived or each.lost else None
-        number = numbers.setdefault(label, len(numbers))
-        route = message.src, message.dest, message.type
+        message, number = each.message, each.message.number
+        is_routine = (label.is_routine or number in repeated) and number not in notable
+        ends = each.arrived or [when for when, _ in each.lost]  # a duplicate has several
         flights.append(
             Flight(
-                *route, number, each.sent, ended, bool(each.lost), is_routine, holds, message.number
+                message.src, message.dest, message.type, numbers.setdefault(label, len(numbers)),
+                each.sent, ends[0] if ends else None, bool(each.lost and not each.arrived),
+                is_routine, holds.get(number, []), number,
             )
-        )
+        )  # fmt: skip
     clean = [
         Label(line(e.text, _MAX_TEXT), line(e.description, _MAX_DESCRIPTION), e.kind)
         for e in numbers
@@ -51,13 +60,17 @@ def flights_of(game: Game) -> tuple[list[Flight], list[Label]]:
     return flights, clean
 
 
-def _labels(game: Game, sent: Sequence[Transmission]) -> Iterator[Label]:
+def _labels(
+    sent: Sequence[Transmission],
+    operations: Sequence[Operation],
+    describe: Callable[[Message], Label | None],
+) -> Iterator[Label]:
     index = None  # it decodes every message, so it is built only if the lab leaves one to it
     for number, each in enumerate(sent):
-        if label := game.describe(each.message):
+        if label := describe(each.message):
             yield label
         else:
-            index = index or MessageIndex(sent, [*game.cluster.history])
+            index = index or MessageIndex(sent, operations)
             yield _generic_label(index, number)
 
 
@@ -91,14 +104,3 @@ def _repeated(sent: Sequence[Transmission], labels: Sequence[Label]) -> set[int]
             repeated.update(sent[n].message.number for n in exchange)
         previous[request.src, request.dest] = summary
     return repeated
-
-
-def prints_of(game: Game) -> list[Print]:
-    """Return the nodes' output so far."""
-    transcript = game.cluster.transcript
-    assert transcript is not None
-    rows = printed_rows(replace(transcript, entries=transcript.entries[-MAX_PRINTS:]))
-    prints = [Print(row.now, row.node, line(row.text, _MAX_DESCRIPTION)) for row in rows]
-    if (omitted := len(transcript.entries) - MAX_PRINTS) > 0:
-        prints.insert(0, Print(0, "", f"({omitted:,} earlier lines are not kept)"))
-    return prints
