@@ -18,6 +18,7 @@ NOT_RUN = "not run:"
 NOT_ATTEMPTED = "not attempted:"
 _NO_PROCESSES = "this test needs a process for each node"  # in older verdicts
 NEEDS_PROCESSES = "this test needs a process for each node: run it on Linux, macOS or WSL2"
+_DIVERGED = "The replay that records state ran differently."  # the start of an older `state`
 AFTER_LOOP = f"{NOT_RUN} fix the infinite loop or blocking call first"
 PROPERTY = "verdict"  # the pytest user property that carries a test's verdict
 TROUBLE = (
@@ -133,6 +134,8 @@ class TestVerdict(msgspec.Struct, frozen=True):
         excerpt: The contents of `code` as data, unless the verdict is older.
         run: Whether the test ran, or None if the verdict is older. See `run_status`.
         plan: The value of `--plan` in `command`, if it has one.
+        diverged: Whether the replay for `state` and `code` differed from the run, or None if there was
+            none or the verdict is older. See `has_diverged`.
     """
 
     __test__ = False
@@ -161,6 +164,12 @@ class TestVerdict(msgspec.Struct, frozen=True):
     excerpt: tuple[Function, ...] = ()
     run: RunStatus | None = None
     plan: str = ""
+    diverged: bool | None = None
+
+    @property
+    def has_diverged(self) -> bool:
+        """Whether `state` only explains that the replay differed. An older verdict has just that text."""
+        return self.state.startswith(_DIVERGED) if self.diverged is None else self.diverged
 
     @property
     def run_status(self) -> RunStatus:

@@ -178,7 +178,11 @@ def _report(
     )
     excerpt = quote_calls(reported)
     verdict = msgspec.structs.replace(
-        verdict, state=summarize_state(reported), code=format_excerpt(excerpt), excerpt=excerpt
+        verdict,
+        state=summarize_state(reported),
+        code=format_excerpt(excerpt),
+        excerpt=excerpt,
+        diverged=None if reported.states is None else reported.has_diverged,
     )
     states.inspect(item, session.runner, test, reported, plan)
     if plan is not None:

@@ -59,7 +59,7 @@ class RunLogs:
 
     def record(self, item: pytest.Item, outcome: Outcome, command: str, minimized: bool) -> None:
         """Show and save a finished run, as the options request. `command` repeats the run."""
-        if not outcome.transcripts:
+        if not (self.enabled and outcome.transcripts):
             return
         from autograder.report.logs import page, text  # slow to import
 

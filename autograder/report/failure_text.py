@@ -10,7 +10,6 @@ from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.discovery import locate_test
 from autograder.cluster.runner.failure_parts import parts_of
-from autograder.cluster.runner.recording import DIFFERS
 from autograder.cluster.runner.verdict_evidence import first_task_line
 from autograder.report.diagram_input import cause_fields
 from autograder.report.traceback_text import format_tasks, format_traceback
@@ -79,9 +78,9 @@ def split_fields(verdict: TestVerdict, lab: str = "") -> tuple[dict[str, str], d
     """
     folded = failure_fields(verdict)
     shown = {label: folded.pop(label) for label in _SHOWN if label in folded}
-    if verdict.state == DIFFERS:
-        shown["no code"] = DIFFERS
-        del folded["state"]
+    if verdict.has_diverged:
+        shown["no code"] = line(verdict.state, MAX_SENTENCE)
+        folded.pop("state", None)
     if verdict.expected != verdict.promise:
         folded = {"purpose": line(verdict.promise, MAX_SENTENCE)} | folded
     shown["test"] = locate_test(lab, verdict.name) or line(verdict.name, MAX_SENTENCE)

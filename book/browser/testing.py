@@ -24,7 +24,6 @@ from autograder.cluster.replay_plan import parse_plan
 from autograder.cluster.runner.discovery import locate_test, suite_of
 from autograder.cluster.runner.failure_parts import parts_of
 from autograder.cluster.runner.outcome import Outcome
-from autograder.cluster.runner.recording import DIFFERS
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.settings import Settings
 from autograder.cluster.runner.variants import Test
@@ -246,7 +245,7 @@ class _Reporter:
             "cap": self._cap if self._cap < NO_CAP else None,
             "findings": describe_findings([verdict]),
             "state": "" if verdict.state == NOT_RECORDED else block(verdict.state, MAX_EVIDENCE),
-            "notice": DIFFERS if verdict.state == DIFFERS else "",
+            "notice": verdict.state if verdict.has_diverged else "",
             "seed": str(verdict.seed),
             "minimized": bool(verdict.smaller),
             "plan": verdict.plan,

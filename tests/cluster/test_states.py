@@ -426,11 +426,20 @@ def test_a_replay_that_differs_gives_a_notice_and_keeps_the_verdict(record):
             assert sys.gettrace() is None
     """
     outcome = record(source, poke, "process")
-    assert (outcome.verdict, outcome.states.notice, outcome.states.steps) == (
-        Verdict.PASS,
-        DIFFERS,
-        [],
-    )
+    assert (outcome.verdict, outcome.has_diverged) == (Verdict.PASS, True)
+    assert (outcome.states.notice, outcome.states.steps) == (DIFFERS, [])
+
+
+def test_the_replay_keeps_the_printed_lines(record):
+    source = """
+    class Server(Node):
+        async def poke(self):
+            print("poked")
+    """
+    outcome = record(source, poke)
+    [transcript] = outcome.transcripts
+    assert [entry.note.text for entry in transcript.entries] == ["poked"]
+    assert transcript.trace is outcome.trace
 
 
 def test_the_failing_variant_is_recorded(record):

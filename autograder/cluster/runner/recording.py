@@ -29,7 +29,8 @@ def with_states(
 ) -> Outcome:
     """Return an outcome with the states of its last cluster, or with a notice of why it has none.
 
-    Nothing else is taken from the replay, so it cannot affect a verdict.
+    An outcome without transcripts also gets the nodes' output in that cluster. Nothing else is taken
+    from the replay, so it cannot affect a verdict.
 
     Args:
         runner: The runner of the original run.
@@ -49,8 +50,12 @@ def with_states(
     finally:
         sys.breakpointhook = hook
     if _course(again) == _course(outcome):
-        return replace(outcome, states=log.states)
-    return replace(outcome, states=States(notice=DIFFERS))
+        printed = (
+            replace(each, trace=outcome.trace, history=outcome.history)
+            for each in again.transcripts
+        )
+        return replace(outcome, states=log.states, transcripts=outcome.transcripts or (*printed,))
+    return replace(outcome, states=States(notice=DIFFERS), has_diverged=True)
 
 
 def _course(outcome: Outcome) -> list[tuple[int, str, str, str]]:

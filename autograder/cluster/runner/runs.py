@@ -230,10 +230,12 @@ class Runner:
             cluster = self.cluster(seed, folder, root, chance)
             cluster.trace.labels += variant.labels
             cluster.log_level = self.settings.log_level
-            if self.settings.transcripts:
+            if self.settings.transcripts or states is not None:
                 title = "; ".join(variant.labels)
                 cluster.transcript = Transcript(cluster.trace, cluster.history, title)
-                cluster.transcript.raises_limit = self.settings.raises_output_limit
+                cluster.transcript.raises_limit = (
+                    self.settings.transcripts and self.settings.raises_output_limit
+                )
             if states is not None:
                 cluster.states = states
                 cluster.trace.watchers.append(states.watch)
