@@ -39,6 +39,7 @@ from autograder.grading.cluster_fixture import coroutine_of, is_cluster_test
 from autograder.grading.cluster_runs import run_cluster_test
 from autograder.grading.default_host import HOST_HELP, choose_host
 from autograder.grading.explaining import DeferredExplanations, Hooks
+from autograder.grading.failure_pages import PICTURES_HELP, FailurePages
 from autograder.grading.failure_reports import FailureReports
 from autograder.grading.findings import ChargedFindings
 from autograder.grading.infinite_loops import InfiniteLoops
@@ -94,7 +95,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         default=BEST,
         help="the sandbox level for nodes (default: the strongest that this machine supports)",
     )
-    add("--pictures", metavar="DIR", help="write an HTML diagram of each failure to DIR")
+    add("--pictures", metavar="DIR", help=PICTURES_HELP)
     add("--logs", metavar="DIR", help=LOGS_HELP)
     add("--state-at", action="append", default=[], metavar="MOMENT", help=STATE_AT_HELP)
     add("--break-at", metavar="MOMENT", help=BREAK_AT_HELP)
@@ -113,6 +114,7 @@ def _add_hidden_options(add: Callable[..., None]) -> None:
     add("--every-problem", action="store_true", help=argparse.SUPPRESS)  # for `grade -v`
     add("--by-step", action="store_true", help=argparse.SUPPRESS)  # for a student's whole lab
     add("--figures", help=argparse.SUPPRESS)  # diagrams to embed in a grade report
+    add("--own-root", help=argparse.SUPPRESS)  # see `GradingRequest`
     add("--display-name", help=argparse.SUPPRESS)  # for the root in reports
 
 
@@ -173,6 +175,7 @@ def pytest_configure(config: pytest.Config) -> None:
         config.pluginmanager.register(ForkedWorkers(lab_options(config).forked_workers))
     config.pluginmanager.register(RunLogs(config), RunLogs.NAME)
     config.pluginmanager.register(NodeStates(config), NodeStates.NAME)
+    config.pluginmanager.register(FailurePages(config), FailurePages.NAME)
     config.pluginmanager.register(FailureReports())
     config.pluginmanager.register(OptionalTests())
     config.pluginmanager.register(TaskWarnings())

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import sys
 import tempfile
+from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -51,12 +52,13 @@ from autograder.grading.grade import (
 from autograder.grading.instructor_tests import check_imports
 from autograder.grading.locations import is_clone, labs_in, locate_labs
 from autograder.grading.notebook.file_sync import counted_files, sync_warnings
+from autograder.grading.progress.memory import CACHE_DIR
+from autograder.grading.progress.page_cache import PageCache
 from autograder.grading.progress.stages import progress_of_run
 from autograder.grading.source_warnings import find_notices
+from autograder.grading.sources import read_program
 from autograder.grading.tests import list_tests
 from autograder.report import terminal
-from autograder.report.diagram_files import figures_in
-from autograder.report.page import grade_page
 from autograder.report.short_report import ROWS, count_rows
 from autograder.suites.seeds import SEEDS
 
@@ -101,7 +103,7 @@ _SEARCHES = 1  # the default of --minimize
     "--html",
     "html_file",
     type=Output(),
-    help="Write the report to this HTML file, with a diagram of each failure.",
+    help="Write the report to this HTML file, with each failure in the debugger.",
 )
 @click.option(
     "--minimize",
@@ -164,7 +166,8 @@ def grade_command(
     labs = [replace(practice.lab, own_layers=own_layers) for practice in practices]
     # Only a student's own practice run is reported by step, and never an instructor's.
     own = Path(os.path.abspath(root))
-    by_step = not (course or verbose or has_secret()) and is_working_in(own)
+    is_own = not (course or has_secret()) and is_working_in(own)
+    by_step = is_own and not verbose
     console = Console()
     on_verdict = partial(append_to_journal, journal) if journal else lambda verdict: None
     with counted_files(root) as files:
@@ -182,6 +185,7 @@ def grade_command(
             minimize,
             verbose=verbose,
             by_step=by_step,
+            own_root=own if is_own else None,
         )
         if html_file is None:
             result, advice = _grade_with_progress(request, console, on_verdict)
@@ -192,6 +196,7 @@ def grade_command(
             for lab, verdicts in zip(labs, result.labs, strict=True)
             if by_step and (found := progress_of_run(lab, own, verdicts.reported, files))
         }
+        links = dict(_find_links(result, own, files)) if is_own else {}
     notes = [Text(note) for practice in practices for note in practice.notes]
     if quiet := describe_quiet_seed(seed, seeds):
         notes.append(Text(quiet))
@@ -203,12 +208,23 @@ def grade_command(
     notices = *differences, *find_notices(root, [lab.name for lab in labs])
     notes += [Text.assemble(("warning", "bold yellow"), f"  {notice}") for notice in notices]
     rows = ROWS - sum(count_rows(note.plain, console.width) for note in notes)
-    terminal.show(result, console, verbose=verbose, advice=advice, rows=rows, progress=progress)
+    terminal.show(
+        result, console, verbose=verbose, advice=advice, rows=rows, progress=progress, links=links
+    )
     for note in notes:
         console.print(note, soft_wrap=True)
     if json_file is not None:
         json_file.write_bytes(msgspec.json.format(msgspec.json.encode(result), indent=2) + b"\n")
     sys.exit(exit_code(result))
+
+
+def _find_links(grade: Grade, root: Path, files: Path) -> Iterator[tuple[tuple[str, str], str]]:
+    """Yield the lab and the test of each failure that has a page in the cache, with the link to it."""
+    for lab in grade.labs:
+        if failed := [test for test in lab.reported if test.failure]:
+            cache = PageCache(root / lab.lab / CACHE_DIR, read_program(files, [lab.lab]))
+            pages = {test.name: cache.find(test) for test in failed}
+            yield from (((lab.lab, name), page.as_uri()) for name, page in pages.items() if page)
 
 
 def _apply_course(labs: list[Lab], course: Path) -> tuple[list[Practice], bool]:
@@ -241,7 +257,10 @@ def _apply_handout(labs: list[Lab], root: Path) -> list[Practice]:
 def _grade_to_html(
     request: GradingRequest, console: Console, page: Path, on_verdict: Progress
 ) -> tuple[Grade, Advice]:
-    """Grade, and write the report as a single HTML page that includes its diagrams."""
+    """Grade, and write the report as a single HTML page that includes its failed runs."""
+    from autograder.report.diagram_files import figures_in  # slow to import
+    from autograder.report.page import grade_page
+
     with tempfile.TemporaryDirectory(prefix="figures-") as directory:
         figures = request.figures or Path(directory)
         result, advice = _grade_with_progress(

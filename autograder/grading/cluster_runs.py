@@ -6,7 +6,6 @@ import functools
 import inspect
 from collections.abc import Coroutine
 from dataclasses import replace
-from pathlib import Path
 from typing import Any
 
 import msgspec
@@ -14,7 +13,6 @@ import pytest
 
 from autograder.base.catalog import LABS
 from autograder.base.failure import Failure, Kind, Parts
-from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.verdict import (
     NEEDS_PROCESSES,
     NOT_ATTEMPTED,
@@ -47,13 +45,13 @@ from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
 from autograder.grading.advice import attach_advice
 from autograder.grading.explaining import CHOSEN, can_defer
+from autograder.grading.failure_pages import failure_pages
 from autograder.grading.failure_reports import FIELDS_PROPERTY
 from autograder.grading.findings import BINDING_PROPERTY, DEFERRED_PROPERTY
 from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.instructor_tests import lab_name
 from autograder.grading.node_states import is_worth_replaying, node_states
 from autograder.grading.optional_tests import fail, is_binding, note_fallback
-from autograder.grading.options import lab_options
 from autograder.grading.own_tests import with_error_locations
 from autograder.grading.plans import ran_whole_seed, run_plan
 from autograder.grading.run_logs import run_logs
@@ -64,9 +62,8 @@ from autograder.grading.task_warnings import attach_warning
 from autograder.grading.tests import enforced_rules
 from autograder.grading.validation import find_blocking_problems, find_private_path
 from autograder.report.code_text import format_excerpt
-from autograder.report.failure_text import format_failure
+from autograder.report.failure_text import LINK, format_failure
 from autograder.report.states.failed_run import quote_calls, summarize_state
-from autograder.report.wrapping import format_fields
 from autograder.suites.seeds import runs_of
 from autograder.suites.support.own_layers.repeats import lower_lab
 
@@ -172,10 +169,11 @@ def _report(
     """Attach a verdict with its run's state and output, and fail the test unless it passed."""
     session, sweeps = suite_session(item.config), sweeps_of(item.config)
     logs, states = run_logs(item.config), node_states(item.config)
+    pages = failure_pages(item.config)
     logs.attach_output(item, reported)
-    reported = states.record(
-        session.runner, test, reported, plan, states.may_be_shown(item, verdict)
-    )
+    is_shown = states.may_be_shown(item, verdict, is_worth_replaying(session.runner, reported))
+    reported = states.record(session.runner, test, reported, plan, is_shown)
+    edits = pages.edits(item, verdict, reported)
     excerpt = quote_calls(reported)
     verdict = msgspec.structs.replace(
         verdict,
@@ -189,11 +187,11 @@ def _report(
         logs.record(item, reported, verdict.command, minimized=True)
     item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
     if verdict.verdict is not Verdict.PASS:
-        diagram = _write_diagrams(item, verdict, reported)
+        link = pages.write(item, verdict, reported, edits, is_shown)
         log = logs.describe_log(item, reported, minimized=plan is not None)
         fields = {"log": log, "runs": sweeps.describe_runs(item)}
-        text = f"{format_failure(verdict, diagram)}\n{format_fields(*fields.items())}".rstrip()
-        fields["diagram"] = diagram
+        text = format_failure(verdict, link, fields)
+        fields[LINK] = link
         if verdict.command and not is_course_file(item.path):
             fields["test"] = source_of(item.obj)
         item.user_properties.append((FIELDS_PROPERTY, fields))
@@ -247,28 +245,6 @@ def _run_seeds(session: SuiteSession, item: pytest.Function, test: Test) -> list
         session.passed_runs[item.nodeid + WITHOUT_FALLBACK] = outcomes
     note_fallback(item, outcomes, lambda seed: session.command(item, seed, None))
     return outcomes
-
-
-def _write_diagrams(item: pytest.Function, verdict: TestVerdict, outcome: Outcome) -> str:
-    """Save a failure's diagram where `--figures` and `--pictures` request it.
-
-    Return the path of the standalone page for `--pictures`, the reason why a diagram is missing, or "".
-    """
-    option, lab = lab_options(item.config), lab_name(item.path)
-    if not outcome.trace.events or (option.figures is None and option.pictures is None):
-        return ""
-    from autograder.report.diagram_files import save_figure, save_page  # slow to import
-
-    try:
-        if option.figures is not None:
-            save_figure(Path(option.figures), lab, verdict, outcome)
-        if option.pictures is not None:
-            return str(save_page(Path(option.pictures), lab, verdict, outcome))
-    except OSError as error:
-        return line(f"not written: {error}", MAX_SENTENCE)
-    except Exception as error:  # it must not hide the test's failure
-        return line(f"not drawn, because of an internal error: {error!r}", MAX_SENTENCE)
-    return ""
 
 
 def _parameter_names(item: pytest.Function) -> list[str]:

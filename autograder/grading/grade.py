@@ -53,13 +53,15 @@ class GradingRequest:
     seeds: int | None = None
     clock: str = "virtual"
     jobs: int = 1
-    figures: Path | None = None  # a directory for diagrams of the failures
+    figures: Path | None = None  # a directory for the failures' figures, which a report embeds
     sandbox: str = BEST
     display_name: str | None = None  # the name of `root` in reports, if not its path
     minimize: int = 0  # the number of searches for a smaller failing run
     stops_at_loop: bool = False  # whether to skip the tests after an infinite loop
     verbose: bool = False  # whether to replay a failure of every problem
     by_step: bool = False  # whether the report explains the first unfinished step
+    # The user's own labs, of which `root` may be a copy. Their cache has the last pass, and gets pages.
+    own_root: Path | None = None
 
     def to_json(self) -> str:
         """Serialize the request for another process."""
@@ -77,7 +79,7 @@ class GradingRequest:
         options += ["--disable-plugin-autoload", "-p", "no:terminal", "-p", "no:cacheprovider"]
         # A failed run can leave garbage, about which Python warns during a later test.
         options += ["-p", "no:unraisableexception"]
-        options += ["--root", str(self.root)]
+        options += ["--root", str(self.root), f"--own-root={self.own_root or ''}"]
         options += ["--host", "process"] if CAN_FORK else []  # overrides PYTEST_ADDOPTS
         options += ["--clock", self.clock, "--sandbox", self.sandbox]
         options += ["--minimize", str(self.minimize)]

@@ -69,9 +69,12 @@ class NodeStates:
         is_long = len(outcome.trace.events) > REPLAY_EVENTS
         return replace(outcome, states=States(notice=NOT_RECORDED)) if is_long else outcome
 
-    def may_be_shown(self, item: pytest.Item, verdict: TestVerdict) -> bool:
-        """Return whether a failure was chosen or, if the choice cannot wait, is the clearest so far."""
-        if can_defer(item) or verdict.failure is None:
+    def may_be_shown(self, item: pytest.Item, verdict: TestVerdict, is_replayable: bool) -> bool:
+        """Return whether a failure was chosen or, if the choice cannot wait, is the clearest so far.
+
+        It cannot wait for a run that is too expensive to repeat, because this one is then the last.
+        """
+        if (can_defer(item) and is_replayable) or verdict.failure is None:
             return CHOSEN in item.stash
         key = lab_name(item.path), explains_every_problem(item.config) and problem_of(verdict)
         clearest = self._clearest.get(key, verdict)

@@ -12,6 +12,7 @@ from autograder.cluster.runner.outcome import Outcome
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
 from autograder.report.page import MAX_EMBEDDED_EVENTS, tests_to_illustrate, with_details
+from autograder.report.viewer.code import Edits
 
 
 def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:
@@ -35,14 +36,24 @@ def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:
     )
 
 
-def save_page(folder: Path, lab: str, verdict: TestVerdict, outcome: Outcome) -> Path:
-    """Save a failure's diagram as a complete page and return its path."""
-    page = draw(failure_scene(verdict, outcome)).page()
-    return save_file(folder, lab, verdict.name, _described(page, verdict, outcome))
+def failure_page(
+    lab: str, verdict: TestVerdict, outcome: Outcome, edits: Edits | None = None
+) -> str:
+    """Return a failure in the viewer, as a complete page."""
+    return _described(draw(failure_scene(verdict, outcome)).page(), verdict, outcome)
 
 
-def save_figure(folder: Path, lab: str, verdict: TestVerdict, outcome: Outcome) -> None:
-    """Save a failure's diagram as an HTML fragment and as an SVG, for inclusion in a report."""
+def save_page(
+    folder: Path, lab: str, verdict: TestVerdict, outcome: Outcome, edits: Edits | None = None
+) -> Path:
+    """Save a `failure_page` and return its path."""
+    return save_file(folder, lab, verdict.name, failure_page(lab, verdict, outcome, edits))
+
+
+def save_figure(
+    folder: Path, lab: str, verdict: TestVerdict, outcome: Outcome, edits: Edits | None = None
+) -> None:
+    """Save a failure as an HTML fragment and as an SVG, for inclusion in a report."""
     diagram = draw(failure_scene(verdict, outcome), MAX_EMBEDDED_EVENTS)
     save_file(folder, lab, verdict.name, _described(diagram.figure(), verdict, outcome))
     save_file(folder, lab, verdict.name, diagram.svg(words=False), "svg")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from pathlib import Path
 
 from autograder.base.failure import Failure, Kind, Parts
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
@@ -15,7 +14,8 @@ from autograder.report.diagram_input import cause_fields
 from autograder.report.traceback_text import format_tasks, format_traceback
 from autograder.report.wrapping import format_fields
 
-_STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat command."
+LINK = "debugger"  # the label of the field with the link to a failure's page
+_STATE_HINT = "The repeat command prints a link to every step of this run, in the debugger."
 _OBSERVED_ROWS, _OBSERVED_WIDTH = 10, 64  # the room for "observed" on a screen of 80 by 40
 _MAX_ASSIGNMENT = 160  # characters
 _EVENTS = "task", "observed", "traceback", "assigned", "warning", "faults", "steps"
@@ -33,12 +33,15 @@ _SHOWN = (
 )
 
 
-def format_failure(verdict: TestVerdict, picture: str | Path | None) -> str:
-    """Format a failure: the expected and observed behavior, and how to repeat the run."""
-    return format_fields(*failure_fields(verdict, bool(picture)).items(), ("diagram", picture))
+def format_failure(
+    verdict: TestVerdict, link: str | None, extra: Mapping[str, str] | None = None
+) -> str:
+    """Format a failure: the expected and observed behavior, how to repeat the run, and its page."""
+    fields = {**failure_fields(verdict, bool(link)), **(extra or {}), LINK: link}
+    return format_fields(*fields.items())
 
 
-def failure_fields(verdict: TestVerdict, has_diagram: bool = False) -> dict[str, str]:
+def failure_fields(verdict: TestVerdict, has_page: bool = False) -> dict[str, str]:
     """Return the sanitized fields of a failure by label, with the essential ones first."""
     observed, details = _split_text(verdict.evidence, verdict.failure)
     context = "" if verdict.expected == verdict.promise else f": {verdict.promise}"
@@ -54,7 +57,7 @@ def failure_fields(verdict: TestVerdict, has_diagram: bool = False) -> dict[str,
         "test": line(verdict.name + context, MAX_SENTENCE),
         "code": block(verdict.code, MAX_EVIDENCE),
         "details": details,
-        "state": state_with_hint(verdict.state, "" if has_diagram else verdict.command),
+        "state": state_with_hint(verdict.state, "" if has_page else verdict.command),
         "repeat": line(verdict.command, MAX_EVIDENCE),
         "minimized": line(verdict.smaller, MAX_SENTENCE),
     }
@@ -76,7 +79,7 @@ def split_fields(verdict: TestVerdict, lab: str = "") -> tuple[dict[str, str], d
 
     If the test is in the suite of `lab`, the shown fields have its file and line on this machine.
     """
-    folded = failure_fields(verdict)
+    folded = failure_fields(verdict, has_page=True)
     shown = {label: folded.pop(label) for label in _SHOWN if label in folded}
     if verdict.has_diverged:
         shown["no code"] = line(verdict.state, MAX_SENTENCE)

@@ -58,7 +58,7 @@ def short_report(
         tests: Its verdicts.
         advice: Warnings about lines of the student's code.
         width: The terminal's width.
-        extra: More fields for the shown failure, such as the path of its diagram. An empty one is omitted.
+        extra: More fields for the shown failure, such as the link to its page. An empty one is omitted.
         rows: The height to fit.
         closing: The last lines of a report with a failure.
         first: The test to show if it has failed, instead of the clearest failure.

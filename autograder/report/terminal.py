@@ -11,7 +11,7 @@ from rich.text import Text
 
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.base.verdict import Grade, LabVerdict, TestVerdict, Verdict
-from autograder.report.failure_text import failure_fields
+from autograder.report.failure_text import LINK, format_failure
 from autograder.report.progress import (
     Progress,
     describe_own_layers,
@@ -30,7 +30,7 @@ from autograder.report.summary import (
     is_stub,
     list_problems,
 )
-from autograder.report.wrapping import format_fields, wrap, wrap_fields
+from autograder.report.wrapping import wrap, wrap_fields
 
 _STYLES = {Verdict.PASS: "green", Verdict.FAIL: "bold red", Verdict.UNKNOWN: "bold yellow"}
 _RULE_STYLES = {Status.BROKEN: "bold red", Status.NOT_BROKEN: "green"}
@@ -44,6 +44,7 @@ def show(
     advice: Mapping[str, Sequence[str]] | None = None,
     rows: int = ROWS,
     progress: Mapping[str, Progress] | None = None,
+    links: Mapping[tuple[str, str], str] | None = None,
 ) -> None:
     """Print a grade. Labs with a failure to explain come last, so that it stays on the screen.
 
@@ -55,17 +56,20 @@ def show(
         advice: Warnings about lines of the student's code, by lab.
         rows: The height of a lab's short report.
         progress: The first unfinished step of each lab that the student is in the middle of.
+        links: The links to the failures' pages, by lab and test.
     """
     for problem in grade.problems:
         console.print(Text.assemble(("problem", "bold red"), f"  {line(problem, MAX_SENTENCE)}"))
     has_total = len(grade.labs) != 1
     for lab in sorted(grade.labs, key=lambda lab: shown_failure(lab.reported) is not None):
         warnings = (advice or {}).get(lab.lab, ())
+        pages = {test: link for (name, test), link in (links or {}).items() if name == lab.lab}
         if verbose:
-            _show_lab(lab, grade.root, console, real)
+            _show_lab(lab, grade.root, console, real, pages)
             console.print(Text("".join(f"{text}\n" for text in advice_lines(warnings)), "yellow"))
         else:
-            _show_short(lab, warnings, console, rows - has_total, (progress or {}).get(lab.lab))
+            step = (progress or {}).get(lab.lab)
+            _show_short(lab, warnings, console, rows - has_total, step, pages)
     if has_total:
         total = _total(grade)
         console.print(
@@ -79,17 +83,24 @@ def show(
 
 
 def _show_short(
-    lab: LabVerdict, advice: Sequence[str], console: Console, rows: int, progress: Progress | None
+    lab: LabVerdict,
+    advice: Sequence[str],
+    console: Console,
+    rows: int,
+    progress: Progress | None,
+    links: Mapping[str, str],
 ) -> None:
     if notice := describe_unavailable(lab):
         console.print(Text(line(notice, MAX_EVIDENCE), "yellow"))
     total, width = summary(lab), console.width
+    shown = shown_failure(progress.shown if progress else lab.reported)
+    extra = {LINK: links.get(shown.name, "") if shown else ""}
     if progress:
         total = Text(f"{lab.lab}: {progress_total(lab, progress)}", "bold")
-        report = progress_report(lab.lab, total.plain, progress, advice, width, rows=rows)
+        report = progress_report(lab.lab, total.plain, progress, advice, width, extra, rows)
     else:
         heading = "\n".join(filter(None, [total.plain, describe_own_layers(lab.lab, lab.reported)]))
-        report = short_report(lab.lab, heading, lab.reported, advice, width, rows=rows)
+        report = short_report(lab.lab, heading, lab.reported, advice, width, extra, rows)
     text = Text(report)
     text.highlight_words([wrap(total.plain, width)], total.style)
     console.print(highlight_report(text), soft_wrap=True)
@@ -119,20 +130,22 @@ def _total(grade: Grade) -> LabVerdict:
     )
 
 
-def _show_lab(lab: LabVerdict, root: str, console: Console, real: bool = True) -> None:
-    _show_findings(lab, console)
+def _show_lab(
+    lab: LabVerdict, root: str, console: Console, real: bool, links: Mapping[str, str]
+) -> None:
+    _show_findings(lab, console, links)
     console.print("", table(lab, root, real))
     console.print(summary(lab))  # again, because the start may have scrolled out of view
 
 
-def _show_findings(lab: LabVerdict, console: Console) -> None:
+def _show_findings(lab: LabVerdict, console: Console, links: Mapping[str, str]) -> None:
     console.print(summary(lab))
     for status, rules in describe_rules(lab.lab, lab.reported).items():
         text = Text(wrap(f"  {status.value}: {rules}", console.width))
         text.highlight_words([f"{status.value}:"], _RULE_STYLES.get(status, "yellow"))
         console.print(text)
     for heading, group in list_problems(lab.lab, lab.reported):
-        _show_failure(group, console, heading)
+        _show_failure(group, console, heading, links.get(group[0].name))
     own_layers = describe_own_layers(lab.lab, lab.reported)
     for notice in filter(None, (describe_unavailable(lab), describe_optional(lab), own_layers)):
         console.print(Text(f"\n{line(notice, MAX_EVIDENCE)}", "yellow"))
@@ -160,11 +173,13 @@ def table(lab: LabVerdict, root: str, real: bool = True) -> Table:
     return result
 
 
-def _show_failure(group: list[TestVerdict], console: Console, heading: str = "") -> None:
+def _show_failure(
+    group: list[TestVerdict], console: Console, heading: str, link: str | None
+) -> None:
     """Print the first failure of a group, and the names of the other tests."""
     test = group[0]
     console.print(Text(f"\n{heading}", "bold yellow" if is_stub(test) else _STYLES[test.verdict]))
-    fields = format_fields(*failure_fields(test).items(), ("also", describe_others(group)))
+    fields = format_failure(test, link, {"also": describe_others(group)})
     text = Text("  " + wrap_fields(fields, console.width - 2).replace("\n", "\n  "))
     text.highlight_regex(r"(?m)^  \S.{8}", "dim")  # the labels
     console.print(text, soft_wrap=True)  # keeps a command on one line, so that it can be copied

@@ -13,7 +13,7 @@ import textwrap
 from pathlib import Path
 
 LABEL_WIDTH = 10  # the column at which a field's text starts
-_COPIED_FIELDS = ("repeat", "replay", "diagram", "log")  # commands and paths
+_COPIED_FIELDS = ("repeat", "replay", "debugger", "log")  # commands, links and paths
 _MIN_TEXT_WIDTH = 20  # however narrow the terminal or deep the indentation
 _CARETS = re.compile(r" *[~^]+$")  # a traceback's marks below a line of code
 # Code, a traceback's location, and a rule's number with its title.

@@ -47,8 +47,8 @@ def test_warm_up_from_the_stubs(tmp_path):
         terminal.press("c")
         terminal.wait_for("EchoNode.echo in gossip/echo.py", r"\+ +return EchoOk\(1\)")
         terminal.press("b")
-        terminal.wait_for("The page is labs/gossip/__pycache__/failure.html")
-        page = work / "labs/gossip/__pycache__/failure.html"
+        [page] = work.glob("labs/gossip/__pycache__/*.html")
+        terminal.wait_for(f"The page is labs/gossip/__pycache__/{page.name}")
         wait_until(opened.exists)
         assert opened.read_text().strip() == page.as_uri()
         assert "n1 echoed 1" in page.read_text()

@@ -2,7 +2,7 @@
 
 import pytest
 
-from autograder.grading.progress.changes import describe_changes, diff_lines
+from autograder.grading.progress.changes import Edit, describe_changes, diff_lines
 
 OLD = '''\
 import asyncio
@@ -54,3 +54,16 @@ def test_diff_has_the_place_and_no_escape_codes():
         "+         return ''",
         "  ",
     ]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "lines"),
+    [
+        ("return 1", "x = 1\n        return x", [11, 12]),
+        ("        return 1\n", "", [10]),
+        ("POLL = 1", "# Seconds.\n\nPOLL = 1 ", []),
+    ],
+)
+def test_an_edit_marks_its_lines_of_code_and_the_line_above_a_deletion(old, new, lines):
+    edit = Edit({"a.py": OLD}, {"a.py": OLD.replace(old, new)}, "since step 2 passed")
+    assert edit.marks() == ("step 2 passed", {"a.py": lines} if lines else {})

@@ -27,7 +27,7 @@ def test_a_report_has_the_state_and_more_is_printed_on_request():
     output = run(*RACE, "-v", *(f"--state-at={each}" for each in moments)).stdout
     assert re.search(r"^state +n1 at the violation:\n +entries = \{'race 0': GetOk", output, re.M)
     assert re.search(r"^code +at [\d.]+ s, n1 ran \w+ in kv/server\.py:", output, re.M)
-    assert "add --pictures DIR to the repeat command" in output
+    assert "The repeat command prints a link" in output
     assert re.search(r"entries = \{'race 0'.*\[0\.\d+ s, kv/server\.py:27\]", output)
     assert re.search(r"--- at #1 ---\nn1 received #1.*\n  ran put, kv/server\.py:21", output)
     assert "The run has no message #999." in output
@@ -45,13 +45,15 @@ def test_a_report_without_code_says_that_the_replay_differed(tmp_path):
 
 @pytest.mark.slow
 def test_a_picture_that_fails_does_not_hide_the_failure(tmp_path):
-    plugin = "import autograder.report.diagram_files as files\nfiles.draw = lambda *_: {}[4]\n"
+    plugin = (
+        "import autograder.report.diagram_files as files\nfiles.failure_scene = lambda *_: {}[4]\n"
+    )
     write_root(tmp_path, {"breaks_pictures.py": plugin, "file": ""})
     race = f"{REPOSITORY}/{RACE[0]}", *RACE[1:]
     undrawn = run(*race, "--pictures=out", "-p", "breaks_pictures", cwd=tmp_path).stdout
     unwritten = run(*race, "--pictures=file/out", cwd=tmp_path).stdout
-    assert "diagram   not drawn, because of an internal error: KeyError(4)" in undrawn
-    assert "diagram   not written:" in unwritten
+    assert "debugger  not drawn, because of an internal error: KeyError(4)" in undrawn
+    assert "debugger  not written:" in unwritten
     assert all("\nobserved " in each and "\nrepeat " in each for each in (undrawn, unwritten))
 
 

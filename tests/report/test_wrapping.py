@@ -21,7 +21,7 @@ def test_prose_wraps_under_its_label() -> None:
     ]
 
 
-@pytest.mark.parametrize("label", ["repeat", "replay", "diagram", "log"])
+@pytest.mark.parametrize("label", ["repeat", "replay", "debugger", "log"])
 def test_commands_and_paths_stay_on_one_line(label: str) -> None:
     report = format_fields((label, PROSE))
     assert wrap_fields(report, 40) == report

@@ -7,24 +7,19 @@ newer save kills. Its replacement has started beforehand, because starting takes
 from __future__ import annotations
 
 import asyncio
-import tempfile
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from autograder.base.atomic_files import replace_file
-from autograder.base.verdict import TestVerdict
 from autograder.grading.notebook.file_sync import counted_files
 from autograder.grading.progress.checklist import Checklist
-from autograder.grading.progress.memory import CACHE_DIR, Memory
+from autograder.grading.progress.memory import Memory
 from autograder.grading.progress.standing import Standing
 from autograder.grading.progress.tester_process import TesterProcess
-from autograder.grading.progress.walk import Edited, Walk, job_for, repeat_job
+from autograder.grading.progress.walk import Edited, Walk, job_for
 
 _SPARE_DELAY = 0.7  # seconds; an earlier start would slow down the awaited test
-_PAGE = "failure.html"
 
 
 class Runs:
@@ -62,14 +57,6 @@ class Runs:
         if self._spare:
             self._discard(self._spare)
             self._spare = None
-
-    async def write_page(self, test: TestVerdict) -> Path | None:
-        """Repeat a failure, and return the file of its page, unless the run sent no message."""
-        tester = self._take()
-        try:
-            return await self._loop.run_in_executor(self._others, self._write_page, tester, test)
-        finally:
-            self._discard(tester)
 
     def close(self) -> None:
         """Kill all processes, and wait for the threads."""
@@ -121,15 +108,3 @@ class Runs:
             post(self.restart)
         except Exception as error:  # after `restart`, the killed process causes one
             post(partial(self._fail, error))
-
-    def _write_page(self, tester: TesterProcess, test: TestVerdict) -> Path | None:
-        cache = self._root / self._checklist.lab.name / CACHE_DIR
-        with counted_files(self._root) as files, tempfile.TemporaryDirectory() as pages:
-            job = repeat_job(
-                Memory(self._checklist, self._root, files), test.name, test.seed, test.plan
-            )
-            tester.run(replace(job, options=[*job.options, f"--pictures={pages}"]), lambda *_: None)
-            if (page := next(Path(pages).iterdir(), None)) is None:
-                return None
-            replace_file(cache / _PAGE, page.read_bytes())
-        return cache / _PAGE

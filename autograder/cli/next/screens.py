@@ -26,6 +26,7 @@ from autograder.grading.progress.standing import Standing, State, Task
 from autograder.grading.progress.walk import MAX_ROUNDS
 from autograder.grading.source_warnings import OUTDATED, find_notices, is_outdated
 from autograder.grading.tests import all_tests, lab_verdict
+from autograder.report.failure_text import LINK
 from autograder.report.progress import (
     IF_WRITTEN,
     Progress,
@@ -101,6 +102,7 @@ class Screens:
             head, closing, rows = [*notices, *head], "", max(self.rows, ROWS)
             extra |= dict.fromkeys(("test", "repeat", "at fault"), "")
         else:
+            extra[LINK] = standing.page.as_uri() if standing.page else ""
             closing, rows = "\n".join([self._failure_fields(standing, step), *notices]), self.rows
         heading = "\n".join(head)
         return step_report(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 from rich.text import Text
 
@@ -79,6 +80,11 @@ class Display:
         progress = self.result and self.result.progress
         test = self.result.shown if self.result and progress and progress.shown else None
         return test if test and test.failure and test.command and not self.lessons else None
+
+    @property
+    def page(self) -> Path | None:
+        """That failure's page, unless the code has been saved since."""
+        return self.result.page if self.result and self.failure and not self.is_stale else None
 
     @property
     def can_go_on(self) -> bool:

@@ -7,7 +7,7 @@ import os
 import signal
 import subprocess
 import sys
-from collections.abc import Callable, Collection, Coroutine
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -35,6 +35,7 @@ from autograder.grading.fingerprints import provided_files
 from autograder.grading.progress.checklist import Checklist
 from autograder.grading.progress.standing import Standing
 from autograder.grading.sources import read_program
+from autograder.report.failure_text import LINK
 from autograder.report.wrapping import format_fields
 
 _OPEN_BROWSER = "import sys, webbrowser; webbrowser.open(sys.argv[1])"
@@ -59,11 +60,12 @@ class Watch:
         self._app.ttimeoutlen = 0.05  # seconds that distinguish Escape from an arrow key
 
     def run(self) -> None:
-        """Show the terminal until the student quits, and then print their failure's command."""
+        """Show the terminal until the student quits, and then print their failure's command and link."""
         with suppress(EOFError):  # the terminal was closed
             asyncio.run(self._main())
             if test := self._display.failure:
-                print(format_fields(("repeat", line(test.command, MAX_EVIDENCE))))
+                link = self._display.page and self._display.page.as_uri()
+                print(format_fields(("repeat", line(test.command, MAX_EVIDENCE)), (LINK, link)))
 
     async def _main(self) -> None:
         loop = asyncio.get_running_loop()
@@ -74,7 +76,8 @@ class Watch:
         self._begin()
         try:
             await self._app.run_async(
-                lambda: self._start_task(self._follow_saves()), set_exception_handler=False
+                lambda: self._app.create_background_task(self._follow_saves()),
+                set_exception_handler=False,
             )
         finally:
             self._runs.close()
@@ -82,9 +85,6 @@ class Watch:
     def _begin(self) -> None:
         self._runs = Runs(self._display.checklist, self._root, self._on_standing, self._on_error)
         self._rerun()
-
-    def _start_task(self, task: Coroutine[None, None, None]) -> None:
-        self._app.create_background_task(task)
 
     def _quit(self, error: Exception | None = None) -> None:
         if self._app.is_done or not self._app.is_running:
@@ -149,7 +149,7 @@ class Watch:
     def _bindings(self) -> KeyBindings:
         actions: dict[str, Callable[[], None]] = {
             **{view.value[0]: partial(self._show, view) for view in View},
-            "b": lambda: self._start_task(self._open_page()),
+            "b": self._open_page,
             "r": partial(self._rerun, forgets=True),
             "n enter": self._go_on,
             "q c-c c-d <sigint>": self._quit,
@@ -201,18 +201,15 @@ class Watch:
             self._runs.close()
             self._begin()
 
-    async def _open_page(self) -> None:
-        if (test := self._display.failure) is None:
-            return
-        self._say("Drawing the failure …")
-        try:
-            page = await self._runs.write_page(test)
-        except (OSError, RunnerCrashed) as error:
-            self._say(f"The page could not be written: {line(str(error), MAX_SENTENCE)}")
-            return
-        if page is not None:
-            _open_in_browser(page)
-        self._say(f"The page is {relative_path(page)}" if page else "This run has nothing to draw.")
+    def _open_page(self) -> None:
+        display = self._display
+        if display.page and display.page.exists():
+            _open_in_browser(display.page)
+            self._say(f"The page is {relative_path(display.page)}")
+        elif display.is_stale or (display.result and display.result.activity):
+            self._say("The page is not ready yet.")
+        elif display.failure:
+            self._say("This failure has no page.")
 
     def _scroll(self, rows: int) -> None:
         last = max(len(self._body()) - self._room(), self._top, 0)

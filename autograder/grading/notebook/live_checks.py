@@ -29,8 +29,9 @@ from autograder.grading.notebook.lab_directory import (
     require_lab,
 )
 from autograder.grading.notebook.panel import Panel
+from autograder.report.failure_text import LINK
 from autograder.report.summary import group_failures, is_stub, problem_lines
-from autograder.report.wrapping import LABEL_WIDTH, wrap, wrap_fields
+from autograder.report.wrapping import LABEL_WIDTH, format_fields, wrap, wrap_fields
 
 _MAX_FAILURES = 1  # that are shown in full
 _MAX_ERROR_LENGTH = 4_000  # characters of the first failure in the exception's message
@@ -73,7 +74,7 @@ def show_checks(
         print(quiet)
     for test in table.failed if pictures else ():
         if (page := Path(pictures, f"{name}.{test.name}.html")).exists():
-            print(f"diagram   {page}")
+            print(format_fields((LINK, page)))
     _raise_if_failed(run)
 
 

@@ -248,6 +248,7 @@ def pytest_arguments(checks: Checks) -> list[str]:
         minimize=1,
         by_step=not (checks.part or checks.tests),
         stops_at_loop=sys.platform != "emscripten",  # the book's pages stop by themselves
+        own_root=Path(checks.root) if checks.remembers else None,
     )
     options = _BROWSER_OPTIONS.split() if sys.platform == "emscripten" else []
     options += [f"--pictures={checks.pictures}"] if checks.pictures else []

@@ -13,6 +13,7 @@ from typing import NamedTuple
 from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.wording import join_names
 from autograder.grading.sources import parse
+from autograder.report.viewer.code import Edits
 
 Files = Mapping[str, str]  # texts by names such as "raft/log.py"
 PASSED_BEFORE = "This test passed before this edit:"
@@ -59,6 +60,11 @@ class Edit(NamedTuple):
         quoted = "\n".join([PASSED_BEFORE, *self.quote()]) if self.is_regression else ""
         return {"edit": quoted, "changed": self.describe()}
 
+    def marks(self) -> Edits:
+        """Return the changed lines, for a failure's page and its quoted code."""
+        lines = {file: changed_lines(self.old.get(file, ""), new) for file, new in self.new.items()}
+        return Edits(self.since.removeprefix("since "), {f: n for f, n in lines.items() if n})
+
 
 def changed_definitions(old: Files, new: Files) -> list[Change]:
     """Return the definitions that were edited, added or deleted, except in a file that cannot be parsed."""
@@ -103,6 +109,24 @@ def diff_lines(old: Files, new: Files, context: int = 3) -> Iterator[str]:
                 marked = [("-", text) for text in before[old_start:old_end] if kind != "equal"]
                 marked += [(" " if kind == "equal" else "+", text) for text in after[start:end]]
                 yield from (line(f"{mark} {text}", MAX_SENTENCE) for mark, text in marked)
+
+
+def changed_lines(old: str, new: str) -> list[int]:
+    """Return the numbers of the new and edited lines of code, and of the line above each deletion."""
+    if old == new:
+        return []
+    before, after = _code_lines(old), _code_lines(new)
+    numbers, changed = [*after], set()
+    matcher = difflib.SequenceMatcher(None, [*before.values()], [*after.values()])
+    for kind, _, _, start, end in matcher.get_opcodes():
+        if kind != "equal":
+            changed.update(numbers[start:end] or numbers[:start][-1:])
+    return sorted(changed)
+
+
+def _code_lines(text: str) -> dict[int, str]:
+    lines = enumerate(text.split("\n"), 1)
+    return {n: each.rstrip() for n, each in lines if each.strip()[:1] not in ("", "#")}
 
 
 def _definitions(tree: ast.Module) -> dict[str, list[ast.stmt]]:

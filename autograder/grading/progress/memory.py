@@ -26,6 +26,7 @@ from autograder.base.version import current_version
 from autograder.grading import instructor_tests
 from autograder.grading.progress.changes import Edit
 from autograder.grading.progress.checklist import Checklist
+from autograder.grading.progress.page_cache import PageCache
 from autograder.grading.progress.unwritten import find_stubs
 from autograder.grading.sources import read_program
 from autograder.report.progress import Stage
@@ -105,6 +106,7 @@ class Memory:
         program: The texts of the lab's modules there, and of the labs that they import.
         code: Their digest.
         stubs: The line of each stub that remains.
+        pages: The pages of the present code's failures.
     """
 
     def __init__(self, checklist: Checklist, root: Path, files: Path | None = None) -> None:
@@ -113,6 +115,7 @@ class Memory:
         self.code = _digest(msgspec.json.encode(self.program, order="sorted"))
         self.stubs = find_stubs(self.files, checklist.lab.files)
         self._path = root / checklist.lab.name / CACHE_DIR / "progress.json"
+        self.pages = PageCache(self._path.parent, self.program)
         self.record = Record(_digest(os.fsencode(os.path.realpath(root))))
         with suppress(OSError, ValueError):
             stored = msgspec.json.decode(self._path.read_bytes(), type=Record)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 from autograder.base.steps import Step
 from autograder.base.verdict import TestVerdict
@@ -60,6 +61,7 @@ class Standing:
         edit: The changes since the shown test, or else the step before it, passed.
         recent_edit: The same or, if there is none, the changes since an earlier moment.
         is_on_kept_seed: Whether the shown failure was found on a fresh seed, and not caused by `edit`.
+        page: The shown failure's page, if it has one.
     """
 
     checklist: Checklist
@@ -73,6 +75,7 @@ class Standing:
     edit: Edit | None = None
     recent_edit: Edit | None = None
     is_on_kept_seed: bool = False
+    page: Path | None = None
     activity: Activity | None = None
 
     @property
@@ -118,4 +121,5 @@ def standing_of(
         edit=edit,
         recent_edit=edit or memory.edit_in(progress.step) or memory.whole_edit(),
         is_on_kept_seed=is_kept and not (edit and edit.is_regression),
+        page=memory.pages.find(shown),
     )

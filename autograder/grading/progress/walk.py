@@ -43,7 +43,7 @@ def job_for(memory: Memory, batches: Sequence[Sequence[str]]) -> Job:
     """Return the job that runs tests on the usual seeds, one at a time."""
     lab, name = memory.checklist.lab, relative_path(memory.root)
     request = GradingRequest(memory.files, [lab], display_name=name, minimize=1, stops_at_loop=True)
-    return Job(request, batches)
+    return Job(replace(request, own_root=memory.root), batches)
 
 
 def repeat_job(memory: Memory, name: str, seed: int, plan: str = "") -> Job:
@@ -223,6 +223,7 @@ class Walk:
         return failures[-1] if failures else None
 
     def _execute(self, job: Job, receive: Receiver) -> None:
+        self._memory.save()  # a failure's page marks the changes since the passes that it finds there
         self._tester.run(job, receive)
         if self._memory.is_edited():
             raise Edited
@@ -274,7 +275,7 @@ class Walk:
         old = {file: text.encode() for file, text in edit.old.items() if text != edit.new.get(file)}
         with overlay(self._memory.files, old) as files:
             request = repeat_job(self._memory, test.name, test.seed).request
-            job = Job(replace(request, root=files, minimize=0), [[test.name]])
+            job = Job(replace(request, root=files, minimize=0, own_root=None), [[test.name]])
             verdicts: list[TestVerdict] = []
             self._execute(job, lambda verdict, advice: verdicts.append(verdict))
         if is_older := any(map(has_failure, verdicts)):
