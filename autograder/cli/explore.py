@@ -24,7 +24,8 @@ from autograder.explorer.report import DEFAULT_SECONDS, DEFAULT_WIDTH, OWN_CODE,
 from autograder.explorer.scenario import Scenario
 from autograder.explorer.simulator import SEED
 from autograder.grading.locations import locate_labs
-from autograder.report.wrapping import terminal_width, wrap
+from autograder.report.failure_text import LINK
+from autograder.report.wrapping import format_fields, terminal_width, wrap
 from labs.node.hosts.load import split_program
 
 _EXIT_CODES = {Verdict.PASS: RIGHT, Verdict.FAIL: WRONG, Verdict.UNKNOWN: UNDECIDED}
@@ -57,7 +58,7 @@ _PIPE_INTERVAL = 5.0  # real seconds between two progress lines if there is no t
 @click.option(
     "--diagram",
     type=Output(),
-    help="Write the diagram to this HTML file.  [default: a new temporary file]",
+    help="Write the debugger's page to this HTML file.  [default: a new temporary file]",
 )
 def explore_command(
     root: Path,
@@ -105,7 +106,7 @@ def explore_command(
                 )
         emit(result.text(width))
         if (page := result.diagram()) is not None:
-            emit(f"diagram   {_save(page, diagram)}")
+            emit(format_fields((LINK, _save(page, diagram).resolve().as_uri())))
         elif others:
             emit(wrap(f"\nOther scenarios, for --scenario: {', '.join(others)}", width))
         return _EXIT_CODES[result.verdict]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, block, escaped, line
@@ -93,7 +93,8 @@ class Exploration:
         """Return the run's messages and the nodes' output, one per line."""
         if self.execution is None:
             return ""
-        lines = log_lines(build_log(self.scenario.name, "", self.execution.outcome))
+        outcome = replace(self.execution.outcome, states=None)  # they are on the page
+        lines = log_lines(build_log(self.scenario.name, "", outcome))
         return "".join(text for text in lines if not text.startswith("#"))
 
     def diagram(self, words: bool = True) -> str | None:

@@ -47,6 +47,8 @@ def run_search(
 
     with Simulator(scenario, root) as simulator:
         result = search(simulator, faults, seconds, math.inf if random else 0, report)
+        if result.failure is not None and not result.interrupted:
+            result.failure = simulator.with_states(result.failure)
     return summarize(result, command, notes)
 
 
@@ -57,7 +59,7 @@ def run_replay(scenario: Scenario, root: Path, text: str, seed: int) -> Explorat
     except ValueError as error:
         raise CannotExplore(f"{error}. Copy the whole replay command.") from None
     with Simulator(scenario, root) as simulator:
-        execution = simulator.run(schedule, seed, fresh=True)
+        execution = simulator.with_states(simulator.run(schedule, seed, fresh=True))
     return summarize_replay(scenario, schedule, execution)
 
 

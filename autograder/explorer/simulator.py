@@ -11,18 +11,22 @@ import tempfile
 import traceback
 from collections.abc import Callable, Container, Iterator
 from contextlib import ExitStack, redirect_stderr, redirect_stdout
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from types import FrameType
 
+from autograder.base.attached_debugger import is_debugger_attached
 from autograder.base.catalog import GIVEN, own_files
 from autograder.base.verdict import Verdict
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import VirtualEngine
 from autograder.cluster.runner.ending import INTERNAL_ERROR, Ending, judge
 from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.recording import DIFFERS, without_breakpoints
 from autograder.cluster.runner.settings import TIME_LIMIT
+from autograder.cluster.state_log import StateLog
+from autograder.cluster.states import States
 from autograder.cluster.transcript import Transcript
 from autograder.explorer.host import ReusableHost
 from autograder.explorer.injector import LOWEST, ChoicePoint, Chooser, Injector
@@ -115,12 +119,30 @@ class Simulator:
 
         If `fresh` is true, the run reuses no module of an earlier run, and it keeps a transcript.
         """
-        faults = (Schedule.parse(schedule) if isinstance(schedule, str) else schedule).faults
+        schedule = Schedule.parse(schedule) if isinstance(schedule, str) else schedule
+        return self._run_schedule(schedule, seed, fresh)
+
+    def with_states(self, execution: Execution) -> Execution:
+        """Return a run with the nodes' states from a replay, or with a notice if that differs."""
+        outcome = execution.outcome
+        if outcome.infinite_loop or is_debugger_attached():
+            return execution  # the replay would take seconds, or stop at the breakpoints again
+        with without_breakpoints():
+            again = self._run_schedule(execution.schedule, outcome.seed, True, records=True).outcome
+        states = again.states if again.digest == outcome.digest else States(notice=DIFFERS)
+        return replace(execution, outcome=replace(outcome, states=states))
+
+    def _run_schedule(
+        self, schedule: Schedule, seed: int, fresh: bool, records: bool = False
+    ) -> Execution:
+        faults = schedule.faults
         delayed = {fault.subject for fault in faults if fault.kind == DELAY}
         chosen = {*faults, *(Fault(DROP, name) for name in delayed)}
         if fresh:
             self._host.forget_modules()
-        return self._run(partial(self._run_once, chosen.__contains__, seed, delayed, fresh))
+        return self._run(
+            partial(self._run_once, chosen.__contains__, seed, delayed, fresh, records)
+        )
 
     def run_with(self, choose: Chooser, seed: int = SEED) -> Execution:
         """Run the scenario, and inject each possible fault for which `choose` returns true."""
@@ -144,7 +166,12 @@ class Simulator:
         await self.scenario.test(cluster)
 
     def _run_once(
-        self, choose: Chooser, seed: int, delayed: Container[str] = (), transcript: bool = False
+        self,
+        choose: Chooser,
+        seed: int,
+        delayed: Container[str] = (),
+        transcript: bool = False,
+        records: bool = False,
     ) -> Execution:
         self._host.begin_run(seed)
         engine = VirtualEngine(LOWEST, TIME_LIMIT, EVENT_LIMIT)
@@ -152,6 +179,9 @@ class Simulator:
         injector = cluster.scheduler = Injector(cluster, self.scenario, choose, delayed)
         if transcript:
             cluster.transcript = Transcript(cluster.trace, cluster.history)
+        if log := StateLog() if records else None:
+            cluster.states = log
+            cluster.trace.watchers.append(log.watch)
         try:
             self._cluster = cluster
             ending = judge(cluster, self._run_scenario)
@@ -162,13 +192,14 @@ class Simulator:
         except BaseException:  # `judge` leaves some to pytest, such as a failed `pytest.raises`
             ending = Ending(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
         finally:
-            self._cluster = None
+            self._cluster = cluster.states = None
             cluster.close()
         outcome = Outcome(
             seed, ending.verdict, ending.seen, engine.events, cluster.now, 0.0, cluster.trace,
             cluster.history, ending.evidence, ending.cycle, ending.place,
             infinite_loop=ending.infinite_loop, warning=ending.warning, failure=ending.failure,
             transcripts=() if cluster.transcript is None else (cluster.transcript,),
+            states=log.states if log else None,
         )  # fmt: skip
         schedule = Schedule()
         for point in injector.points:

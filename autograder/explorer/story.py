@@ -85,6 +85,7 @@ def scene_of(scenario: Scenario, execution: Execution, seen: str = "", command: 
         evidence=outcome.evidence,
         cycle=outcome.cycle,
         errors=outcome.trace.errors,
+        states=outcome.states,
         names=readable_names(outcome.trace.names),
         rule=failure.rule.citation if failure and failure.rule else "",
         failure=failure and replace(failure, faults=()),  # the story lists all of them

@@ -60,6 +60,7 @@ def test_the_counterexample_of_the_guide_replays_until_it_is_fixed(tmp_path):
     for line in re.findall(r"^(?:FAIL: a schedule|fault 1 |replay  ).*", GUIDE, re.M):
         assert line in output
     assert "the network drops" in (tmp_path / "run.html").read_text("utf-8")
+    assert f"debugger  {(tmp_path / 'run.html').as_uri()}" in output
     code, log = explore(*replay_of(output))
     assert code == 1
     assert re.search(r"p1 +drop +n1->p1 .*put_ok", log)

@@ -120,7 +120,7 @@ def test_pictures_option_writes_diagrams(root: Path, tmp_path: Path) -> None:
     result = run(f"{root}/mapreduce::test_word_count", "--seeds", "1", "--pictures", folder)
     (page,) = folder.iterdir()
     assert page.name == "mapreduce.test_word_count.html"
-    assert f"diagram   {page}" in result.stdout
+    assert f"debugger  {page.as_uri()}" in result.stdout
     assert page.read_text().startswith("<!doctype html>")
 
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 
 from autograder.cluster.errors import ClusterError
@@ -42,13 +43,11 @@ def with_states(
     if runner.settings.clock != "virtual":
         return replace(outcome, states=States(notice="State is recorded only in virtual time."))
     log = StateLog(before_step)
-    hook, sys.breakpointhook = sys.breakpointhook, lambda *args, **options: None
     try:
-        again = runner.replay(test, outcome, plan, log)
+        with without_breakpoints():
+            again = runner.replay(test, outcome, plan, log)
     except (ClusterError, OSError) as reason:
         return replace(outcome, states=States(notice=f"The replay failed: {reason}"))
-    finally:
-        sys.breakpointhook = hook
     if _course(again) == _course(outcome):
         printed = (
             replace(each, trace=outcome.trace, history=outcome.history)
@@ -56,6 +55,16 @@ def with_states(
         )
         return replace(outcome, states=log.states, transcripts=outcome.transcripts or (*printed,))
     return replace(outcome, states=States(notice=DIFFERS), has_diverged=True)
+
+
+@contextmanager
+def without_breakpoints() -> Iterator[None]:
+    """Ignore `breakpoint()` during a replay, because the original run has already stopped there."""
+    hook, sys.breakpointhook = sys.breakpointhook, lambda *args, **options: None
+    try:
+        yield
+    finally:
+        sys.breakpointhook = hook
 
 
 def _course(outcome: Outcome) -> list[tuple[int, str, str, str]]:

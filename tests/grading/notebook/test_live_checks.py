@@ -71,7 +71,7 @@ def test_check_saves_a_page_with_the_state(tmp_path, monkeypatch, capsys):
     with pytest.raises(live_checks.ChecksFailed):
         check("kv", "clients_race_on_one_key", pictures=tmp_path / "out")
     [page] = (tmp_path / "out").iterdir()
-    assert f"diagram   {page}" in capsys.readouterr().out
+    assert f"debugger  {page}" in capsys.readouterr().out
     assert "self.entries[request.key] =" in page.read_text("utf-8")
 
 
