@@ -112,7 +112,7 @@ def _status_errors(actor, node):
 
 
 def _log_errors(row, node):
-    snapshot, entries = _log_of(node.raft)
+    snapshot, entries = log_of(node.raft)
     for chip in row.chips:
         if "unconfirmed" in chip.look:
             continue
@@ -130,10 +130,10 @@ def _log_errors(row, node):
 def _omits_entry(row, raft):
     shown = {n for chip in row.chips for n in range(chip.column, chip.column + chip.span)}
     unsent = (raft.term, None) if raft.leads else None  # a new leader's no-op
-    return any(n not in shown and entry != unsent for n, entry in _log_of(raft)[1].items())
+    return any(n not in shown and entry != unsent for n, entry in log_of(raft)[1].items())
 
 
-def _log_of(raft):
+def log_of(raft):
     """Return the last index of the snapshot, and the later entries, in any of our designs."""
     log = getattr(raft, "_log", None) or raft.log
     if isinstance(log, list):

@@ -63,6 +63,7 @@ class Cast:
                 peers.update((event.node, peer) for peer in event.peers)
         self._servers.update(peer for _, peer in peers)
         addresses = {*self.programs, *(each for route in routes for each in route)}
+        addresses |= {peer for _, peer in peers if peer in scene.names}  # a silent scripted peer
         routes |= {pair: None for pair in peers if pair[1] in addresses}
         self._hosts = {
             each.client: each.node if each.node and each.client not in addresses else each.client

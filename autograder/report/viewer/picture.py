@@ -102,12 +102,16 @@ class Actor(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Row(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A row of state below the stage. The rows with the same `table`, which is its heading, line up."""
+    """A row of state below the stage. The rows with the same `table`, which is its heading, line up.
+
+    A grid begins at the column `first`, so that it can show a window of a long log.
+    """
 
     table: str
     label: str
     chips: Sequence[Chip] = ()
     look: str = ""
+    first: int = 1
 
 
 class Label(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -10,8 +10,7 @@ from syrupy.assertion import SnapshotAssertion
 
 from autograder.report.diagram import draw
 from autograder.report.render.diagram_data import Drawing
-from autograder.suites.raft.pictures.diagram.history import GroupHistory
-from autograder.suites.raft.pictures.diagram.inference import infer_history
+from autograder.suites.raft.pictures.diagram.periods import GroupHistory, history_of
 from autograder.suites.raft.pictures.diagram.terms_and_logs import Cell, _views
 from tests.report.scenes import ATTACKS, MS, RunBuilder, started
 
@@ -60,6 +59,11 @@ class Servers(RunBuilder):
         """Add a state machine's notification that it applied a command."""
         self.happens(at, "told", server, f'["applied",{index},{term},"{command}"]')
 
+    def restarts(self, at: float, server: str) -> None:
+        """Add a crash and a restart."""
+        self.happens(at, "crash", server)
+        self.happens(at, "start", server)
+
     def draw(self, seen: str = "") -> Drawing:
         return draw(self.scene("test", seen=seen)).drawing
 
@@ -88,7 +92,7 @@ def test_follower_has_acknowledged_entries() -> None:
     story = group_of("n1", "n2", "n3")
     story.appends(1, "n1", "n2", 1, (0, 0), (1, "a"))
     story.appends(1, "n1", "n3", 1, (0, 0), (1, "a"), success=None)
-    group = infer_history(story.scene("test").events)
+    group = history_of(story.scene("test").events)
     assert log(group, "n1", 1) == [(1, 1, "a")]
     assert log(group, "n2", 1.5) == []
     assert log(group, "n2", 2) == [(1, 1, "a")]
@@ -99,7 +103,7 @@ def test_a_conflict_deletes_all_that_follows() -> None:
     story = group_of("n1", "n2", "n3")
     story.appends(1, "n1", "n3", 1, (0, 0), (1, "a"), (1, "b"), (1, "c"))
     story.appends(5, "n2", "n3", 2, (1, 1), (2, "x"))
-    group = infer_history(story.scene("test").events)
+    group = history_of(story.scene("test").events)
     assert log(group, "n3", 5) == [(1, 1, "a"), (2, 1, "b"), (3, 1, "c")]
     assert log(group, "n3", 6) == [(1, 1, "a"), (2, 2, "x")]
 
@@ -108,14 +112,15 @@ def test_a_late_message_deletes_nothing() -> None:
     story = group_of("n1", "n2")
     story.appends(1, "n1", "n2", 1, (0, 0), (1, "a"), (1, "b"))
     story.appends(5, "n1", "n2", 1, (0, 0), (1, "a"))
-    assert log(infer_history(story.scene("test").events), "n2", 9) == [(1, 1, "a"), (2, 1, "b")]
+    assert log(history_of(story.scene("test").events), "n2", 9) == [(1, 1, "a"), (2, 1, "b")]
 
 
 def test_rejection_reveals_lost_entry() -> None:
     story = group_of("n1", "n2")
     story.appends(1, "n1", "n2", 1, (0, 0), (1, "a"), (1, "b"))
+    story.restarts(4, "n2")
     story.appends(5, "n1", "n2", 1, (2, 1), success=False)
-    assert log(infer_history(story.scene("test").events), "n2", 9) == [(1, 1, "a")]
+    assert log(history_of(story.scene("test").events), "n2", 9) == [(1, 1, "a")]
 
 
 def cells(drawing: Drawing, lane: int) -> list[str]:
@@ -128,6 +133,7 @@ def cells(drawing: Drawing, lane: int) -> list[str]:
 def test_after_one_lost_entry_the_others_are_unknown_until_confirmed() -> None:
     story = group_of("n1", "n2")
     story.appends(1, "n1", "n2", 1, (0, 0), (1, "a"), (1, "b"), (1, "c"))
+    story.restarts(4, "n2")
     story.appends(5, "n1", "n2", 1, (3, 1), success=False)
     assert cells(story.draw(), 1) == ["a t1?", "b t1?"]
     story.appends(9, "n1", "n2", 1, (1, 1))
@@ -137,29 +143,32 @@ def test_after_one_lost_entry_the_others_are_unknown_until_confirmed() -> None:
 def test_a_candidate_shows_where_its_log_ends() -> None:
     story = group_of("n1", "n2")
     story.appends(1, "n1", "n2", 1, (0, 0), (1, "a"), (1, "b"), (1, "c"))
-    story.votes(5, "n2", "n1", 2, granted=False, last=(1, 1))
+    story.votes(5, "n2", "n1", 2, granted=False, last=(2, 1))
+    assert cells(story.draw(), 1) == ["a t1", "b t1", "c t1?"], "its request may be wrong instead"
+    story.restarts(8, "n2")
+    story.votes(9, "n2", "n1", 3, granted=False, last=(1, 1))
     assert cells(story.draw(), 1) == ["a t1"]
 
 
-def test_a_conflicting_snapshot_replaces_the_entries_before_its_end() -> None:
+def test_a_conflicting_snapshot_casts_doubt_on_the_entries_before_its_end() -> None:
     story = group_of("n1", "n2", "n3")
     story.appends(1, "n3", "n2", 1, (0, 0), (1, "a"), (1, "b"), (1, "c"))
     snapshot = {"type": "install_snapshot", "msg_id": 9, "term": 2, "leader_id": "n1", "data": "[]"}
     story.sends(5, "n1", "n2", snapshot | {"last_included_index": 2, "last_included_term": 2}, 6)
     story.happens(6, "told", "n2", '["restored",2,"[]"]')
     story.sends(6, "n2", "n1", {"type": "installed", "in_reply_to": 9, "term": 2}, 7)
-    assert log(infer_history(story.scene("test").events), "n2", 9) == [(2, 2, "?")]
+    assert cells(story.draw(), 1) == ["a t1?", "? t2✓"]
 
 
 def test_no_op_counts_as_applied_once_committed() -> None:
     story = group_of("n1", "n2")
     story.appends(1, "n1", "n2", 1, (0, 0), (1, None))
-    assert [held.applied for held in infer_history(story.scene("test").events).entries] == [
+    assert [held.applied for held in history_of(story.scene("test").events).entries] == [
         None,
         None,
     ]
     story.appends(5, "n1", "n2", 1, (1, 1), commit=1)
-    done = {held.server: held.applied for held in infer_history(story.scene("test").events).entries}
+    done = {held.server: held.applied for held in history_of(story.scene("test").events).entries}
     assert done == {"n1": 5 * MS, "n2": 6 * MS}
 
 
@@ -168,7 +177,7 @@ def test_leadership_ends_on_higher_term() -> None:
     story.votes(1, "n1", "n2", 1)
     story.appends(4, "n1", "n2", 1, (0, 0))
     story.votes(8, "n3", "n1", 2)
-    spells = [spell for spell in infer_history(story.scene("test").events).periods if spell.leads]
+    spells = [spell for spell in history_of(story.scene("test").events).periods if spell.leads]
     assert [(s.server, s.term, s.begin, s.end, s.voters) for s in spells] == [
         ("n1", 1, 4 * MS, 9 * MS, ["n2"])
     ]

@@ -7,7 +7,7 @@ const MIN_COLUMNS = 10; // so that a short log does not look like a full one
 /** @type {(title: string, rows: Row[]) => HTMLElement[]} */
 function drawGrid(title, rows) {
   const placed = rows.flatMap((row) => row.chips ?? []).flatMap(({ column, span = 1 }) => (column === undefined ? [] : [column, column + span - 1]));
-  const first = Math.min(1, ...placed), count = Math.max(MIN_COLUMNS, Math.max(...placed) - first + 1);
+  const first = Math.min(rows[0].first ?? 1, ...placed), count = Math.max(MIN_COLUMNS, Math.max(...placed) - first + 1);
   const numbers = placed.length ? Array.from({ length: count }, (_, n) => make("small", "", String(first + n))) : [];
   const heading = make("div", "play-heading", make("small", "play-name", title), ...numbers);
   return [heading, ...rows.map(({ label, chips = [], look }) => {

@@ -86,7 +86,7 @@ class Installed(RpcBody, frozen=True, tag="installed"):
 Request = RequestVote | AppendEntries | InstallSnapshot
 Reply = Vote | Appended | Installed
 RequestOrReply = Request | Reply
-_TYPES = {
+TYPES = {
     struct.__struct_config__.tag
     for struct in (RequestVote, Vote, AppendEntries, Appended, InstallSnapshot, Installed)
 }
@@ -107,7 +107,7 @@ def read(message: Message) -> RequestOrReply | None:
     Raises:
         NodeFault: If the fields are invalid, which cannot happen with the provided message classes.
     """
-    if message.type not in _TYPES:
+    if message.type not in TYPES:
         return None
     try:
         return _decode(message.line).body

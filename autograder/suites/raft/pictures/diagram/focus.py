@@ -18,7 +18,7 @@ from autograder.report.diagram_input import Scene
 from autograder.report.events.causes import earlier_cases, is_undelivered, trigger_of
 from autograder.report.events.model import DiagramEvent
 from autograder.suites.raft.harness.wire import has_old_term
-from autograder.suites.raft.pictures.diagram.history import EntryPeriod, GroupHistory
+from autograder.suites.raft.pictures.diagram.periods import EntryPeriod, GroupHistory
 from autograder.testkit import Failure, Kind, Message
 
 _TERM = re.compile(r"\bterm (\d{1,9})\b")

@@ -23,7 +23,8 @@ from autograder.suites.raft.harness.wire import (
     Vote,
     has_old_term,
 )
-from autograder.suites.raft.pictures.diagram.history import UNKNOWN, GroupHistory, LostEntry
+from autograder.suites.raft.pictures.diagram.periods import GroupHistory, LostEntry
+from autograder.suites.raft.pictures.logs import UNSEEN
 from autograder.testkit import Event, Message
 
 _MAX_NAME = 24  # characters in a server's name
@@ -111,7 +112,7 @@ def _entry_command(entry: Entry) -> str:
 
 def format_command(told: Any) -> str:
     """Format a command. A leader's no-op entry has the command None."""
-    return "a no-op entry" if told is None else told if told == UNKNOWN else format_value(told)
+    return "a no-op entry" if told is None else "?" if told is UNSEEN else format_value(told)
 
 
 def _join_names(names: Sequence[str]) -> str:

@@ -10,7 +10,7 @@ from autograder.report.events.causes import is_undelivered
 from autograder.report.events.model import DiagramEvent
 from autograder.report.events.relevance import decay
 from autograder.suites.raft.pictures.diagram.focus import Focus, message_number
-from autograder.suites.raft.pictures.diagram.history import GroupHistory
+from autograder.suites.raft.pictures.diagram.periods import GroupHistory
 
 _MIN_OPEN, _MAX_OPEN = 10, 22  # events that are shown first
 _MANY_REPEATS = 10  # a message with more duplicates than this gets one row with a count

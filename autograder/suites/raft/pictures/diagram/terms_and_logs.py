@@ -15,8 +15,8 @@ from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board, Cell, View
 from autograder.suites.raft.pictures.diagram.focus import Focus, named_entries
-from autograder.suites.raft.pictures.diagram.history import EntryPeriod, GroupHistory
 from autograder.suites.raft.pictures.diagram.labels import format_command
+from autograder.suites.raft.pictures.diagram.periods import EntryPeriod, GroupHistory
 
 _COLOR_COUNT = 6  # consecutive terms get different colors
 _MAX_LINES = 5  # log indexes that are visible at once
@@ -120,26 +120,24 @@ def log_board(
 def _entry_cells(
     copy: EntryPeriod, lane: int, rows: RowFinder, color: str, reports_applied: bool
 ) -> Iterator[Cell]:
-    """Yield the table cells that show a log entry: one until it is applied, and another afterward."""
+    """Yield the table cells that show a log entry: a new one when it is applied, doubted or confirmed."""
     first, last = rows.at(copy.begin), rows.until(copy.end)
-    applied = (
-        max(rows.at(copy.applied), first) if reports_applied and copy.applied is not None else None
-    )
+    applied = rows.at(copy.applied) if reports_applied and copy.applied is not None else None
+    doubts = [rows.at(each) for each in copy.doubts]
     short, command = f"t{copy.entry.term}", copy.entry.command
     name = "no-op" if command is None else format_command(command).translate(_STRIP_PUNCTUATION)
     text = f"{line(name, _MAX_COMMAND)} {short}"
-    if copy.doubtful:
-        yield Cell(
-            lane, copy.index, first, last, f"entry doubtful {color}", f"{text}?", f"{short}?"
-        )
-        return
-    if applied is None or applied > first:
-        end = last if applied is None else applied
-        yield Cell(lane, copy.index, first, end, f"entry {color}", text, short)
-    if applied is not None and (last < 0 or applied < last):
-        yield Cell(
-            lane, copy.index, applied, last, f"entry applied {color}", f"{text}✓", f"{short}✓"
-        )
+
+    def state_at(row: int) -> tuple[str, str]:
+        if applied is not None and row >= applied:  # that remains true after a crash
+            return "entry applied", "✓"
+        return ("entry doubtful", "?") if bisect_right(doubts, row) % 2 else ("entry", "")
+
+    later = (row for row in (*doubts, applied or 0) if first < row and (last < 0 or row < last))
+    states = [(next(same), state) for state, same in groupby(sorted({first, *later}), state_at)]
+    ends = [*(row for row, _ in states[1:]), last]
+    for (begin, (look, mark)), end in zip(states, ends, strict=True):
+        yield Cell(lane, copy.index, begin, end, f"{look} {color}", text + mark, short + mark)
 
 
 def _violation_frames(

@@ -17,9 +17,8 @@ from autograder.suites.raft.pictures.diagram.focus import (
     find_focus,
     highlight_evidence,
 )
-from autograder.suites.raft.pictures.diagram.history import GroupHistory
-from autograder.suites.raft.pictures.diagram.inference import infer_history
 from autograder.suites.raft.pictures.diagram.labels import relabel_events
+from autograder.suites.raft.pictures.diagram.periods import GroupHistory, history_of
 from autograder.suites.raft.pictures.diagram.relevance import Selector
 from autograder.suites.raft.pictures.diagram.terms_and_logs import log_board, term_spans
 from autograder.testkit import Failure
@@ -34,7 +33,7 @@ def raft_timeline(scene: Scene) -> Timeline | None:
     if _has_layers(scene):
         name = _group_at_fault(scene.failure)
         events = [e for e in events if name and e.node.rstrip(digits) == name]
-    group = infer_history(events)
+    group = history_of(events)
     return RaftTimeline(scene, group) if group.servers else None
 
 

@@ -13,8 +13,8 @@ from autograder.play.goals import CannotShow, Director, Goal
 from autograder.play.in_flight import InFlight
 from autograder.suites.raft.harness.timing import APPLY_LIMIT, ELECTION_LIMIT, MAX_HEARTBEAT_GAP
 from autograder.suites.raft.harness.wire import AppendEntries, Vote
-from autograder.suites.raft.pictures.play.logs import Place
-from autograder.suites.raft.pictures.play.observer import Observer
+from autograder.suites.raft.pictures.logs import Place
+from autograder.suites.raft.pictures.observer import Observer
 from autograder.testkit import Cluster, Message
 
 SNAPSHOT_EVERY = 3  # commands

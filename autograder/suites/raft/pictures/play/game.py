@@ -12,11 +12,11 @@ from autograder.report.viewer.recording import Option, Pace
 from autograder.suites.raft.harness.group import RAFT, Group
 from autograder.suites.raft.harness.timing import MAX_ELECTION_TIMEOUT, MAX_HEARTBEAT_GAP
 from autograder.suites.raft.harness.wire import RequestVote
+from autograder.suites.raft.pictures.labels import chips_of, label_of
+from autograder.suites.raft.pictures.logs import LogEntry
+from autograder.suites.raft.pictures.observer import Observer, Status
 from autograder.suites.raft.pictures.play.challenges import GOALS, SNAPSHOT_EVERY
-from autograder.suites.raft.pictures.play.labels import chips_of, label_of
-from autograder.suites.raft.pictures.play.logs import LogEntry
 from autograder.suites.raft.pictures.play.narrator import Narrator
-from autograder.suites.raft.pictures.play.observer import Observer, Status
 from autograder.suites.raft.pictures.play.referee import Referee
 from autograder.suites.raft.pictures.play.safety import AppliedCommands
 from autograder.suites.support.pictures.games import GroupGame, letter

@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from autograder.report.viewer.recording import Line
-from autograder.suites.raft.pictures.play import facts
-from autograder.suites.raft.pictures.play.labels import listed, name_of
-from autograder.suites.raft.pictures.play.logs import LogEntry
-from autograder.suites.raft.pictures.play.observer import Observer
+from autograder.suites.raft.pictures import facts
+from autograder.suites.raft.pictures.labels import listed, name_of
+from autograder.suites.raft.pictures.logs import LogEntry
+from autograder.suites.raft.pictures.observer import Observer
 
 _MOMENT = 5_000  # microseconds; the servers' disks take different times for the same write
 _INSTANT = 1_500  # microseconds by which a remark or a goal may be postponed

@@ -7,10 +7,10 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from autograder.play.in_flight import InFlight
-from autograder.suites.raft.pictures.play import facts
-from autograder.suites.raft.pictures.play.labels import name_of
-from autograder.suites.raft.pictures.play.logs import Place
-from autograder.suites.raft.pictures.play.observer import Observer
+from autograder.suites.raft.pictures import facts
+from autograder.suites.raft.pictures.labels import name_of
+from autograder.suites.raft.pictures.logs import Place
+from autograder.suites.raft.pictures.observer import Observer
 
 
 @dataclass

@@ -15,9 +15,9 @@ from typing import NamedTuple
 from autograder.base.wording import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness import wire
-from autograder.suites.raft.pictures.play import facts
-from autograder.suites.raft.pictures.play.logs import LogEntry, Place
-from autograder.suites.raft.pictures.play.observer import Observer
+from autograder.suites.raft.pictures import facts
+from autograder.suites.raft.pictures.logs import LogEntry, Place
+from autograder.suites.raft.pictures.observer import Observer
 
 
 class _Commit(NamedTuple):

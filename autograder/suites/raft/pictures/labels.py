@@ -14,7 +14,7 @@ from autograder.suites.raft.harness.wire import (
     Vote,
 )
 from autograder.suites.raft.pictures.diagram.labels import describe_rpc
-from autograder.suites.raft.pictures.play.logs import UNSEEN, Copy, Log
+from autograder.suites.raft.pictures.logs import UNSEEN, Copy, Log
 
 _MAX_COMMAND = 10  # characters
 _MAX_ENTRIES_LABEL = 14  # characters; a longer list of commands is only counted
@@ -23,11 +23,11 @@ _MAX_INDEX = 5_000  # only a wrong server names a later one, and the grid has a 
 _UNCONFIRMED = "unconfirmed: the server has not shown that it still has it"
 
 
-def name_of(command: object) -> str:
+def name_of(command: object, limit: int = _MAX_COMMAND) -> str:
     """Return a command as the player typed it, shortened."""
     if command is None or command is UNSEEN:
         return "no-op" if command is None else "?"
-    return line(str(command), _MAX_COMMAND) or '""'
+    return line(str(command), limit) or '""'
 
 
 def listed(names: Sequence[str]) -> str:
@@ -40,16 +40,22 @@ def listed(names: Sequence[str]) -> str:
 def chips_of(log: Log) -> Iterator[Chip]:
     """Yield a log's snapshot and entries."""
     if 0 < log.snapshot <= _MAX_INDEX:
-        look, title = "done", f"a snapshot up to index {log.snapshot}"
-        if not log.is_snapshot_confirmed:
-            look, title = "unconfirmed", f"{title}, {_UNCONFIRMED}"
-        yield Chip("snapshot", look, column=1, span=log.snapshot, title=title)
+        yield snapshot_chip(log)
     for index in sorted(log.copies):
         if log.snapshot < index <= _MAX_INDEX:
-            yield _chip(log.copies[index], is_applied=index <= log.applied)
+            yield entry_chip(log.copies[index], is_applied=index <= log.applied)
 
 
-def _chip(copy: Copy, *, is_applied: bool) -> Chip:
+def snapshot_chip(log: Log) -> Chip:
+    """Return the chip that covers the columns of a log's snapshot."""
+    look, title = "done", f"a snapshot up to index {log.snapshot}"
+    if not log.is_snapshot_confirmed:
+        look, title = "unconfirmed", f"{title}, {_UNCONFIRMED}"
+    return Chip("snapshot", look, column=1, span=log.snapshot, title=title)
+
+
+def entry_chip(copy: Copy, *, is_applied: bool) -> Chip:
+    """Return the chip of an entry."""
     index, term, command = copy.entry
     if not copy.is_confirmed:
         look, state = "unconfirmed", _UNCONFIRMED

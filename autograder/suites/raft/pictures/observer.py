@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
@@ -11,13 +11,14 @@ from autograder.suites.raft.harness import wire
 from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
+    Installed,
     InstallSnapshot,
     RequestOrReply,
     RequestVote,
     Vote,
 )
-from autograder.suites.raft.pictures.play import facts
-from autograder.suites.raft.pictures.play.logs import (
+from autograder.suites.raft.pictures import facts
+from autograder.suites.raft.pictures.logs import (
     Copy,
     KnownEntries,
     Log,
@@ -26,6 +27,9 @@ from autograder.suites.raft.pictures.play.logs import (
     entries_of,
 )
 from autograder.testkit import Event, Message, NodeFault
+
+MAX_NUMBER = 10**9  # a message with a larger index or term is not read
+_NUMBERS = "term", "prev_log_index", "last_included_index", "last_log_index"
 
 
 class Status(NamedTuple):
@@ -45,6 +49,7 @@ class ServerState:
         log: Its log.
         term: Its term, or None from a crash until it reports one.
         role: Its role.
+        received_term: The highest term in the messages that have reached it since it started.
         may_have_changed: An event that is set when the term or role needs a new look.
         candidacy: Its last `RequestVote`.
         won: The last term that it has won since it started.
@@ -56,6 +61,7 @@ class ServerState:
     log: Log
     term: int | None = None
     role: Literal["follower", "candidate", "leader"] = "follower"
+    received_term: int = -1
     may_have_changed: asyncio.Event = field(default_factory=asyncio.Event)
     candidacy: RequestVote | None = None
     won: int | None = None
@@ -69,20 +75,24 @@ class Observer:
 
     Attributes:
         servers: The state of each server.
+        scripted: The servers that a test plays. They need not obey any rule.
         majority: The size of a majority.
         latest_win: The election with the highest term so far.
         bodies: The decoded Raft messages, by number.
         requests: The request that each reply answers, by the reply's number.
+        request_numbers: The number of that request.
         listeners: The functions that receive each fact.
     """
 
-    def __init__(self, ids: Iterable[str]) -> None:
+    def __init__(self, ids: Iterable[str], scripted: Collection[str] = ()) -> None:
         self._known = KnownEntries()
-        self.servers = {id: ServerState(Log(self._known)) for id in ids}
+        self.servers = {id: ServerState(Log(self._known, is_scripted=id in scripted)) for id in ids}
+        self.scripted = scripted
         self.majority = len(self.servers) // 2 + 1
         self.latest_win: facts.Won | None = None
         self.bodies: dict[int, RequestOrReply] = {}
         self.requests: dict[int, RequestOrReply] = {}
+        self.request_numbers: dict[int, int] = {}
         self.listeners: list[Callable[[facts.Fact], None]] = []
         self._numbers: dict[tuple[str, int | None], int] = {}  # of requests, by sender and ID
 
@@ -117,7 +127,7 @@ class Observer:
         elif event.kind == "crash":
             server.log.crash()
             server.term, server.role, server.candidacy, server.won = None, "follower", None, None
-            server.compacted = 0
+            server.compacted, server.received_term = 0, -1
 
     def note_status(self, id: str, status: Status) -> None:
         """Follow a server's own report of its state, which overrides what its messages suggest."""
@@ -158,11 +168,7 @@ class Observer:
     # ---- messages --------------------------------------------------------------------------------
 
     def _on_send(self, message: Message) -> None:
-        try:
-            body = wire.read(message)
-        except NodeFault:  # `Figure3` reports it
-            return
-        id, server = message.src, self.servers[message.src]
+        id, server, body = message.src, self.servers[message.src], decode(message)
         if not _is_routine(server, body, is_sender=True):
             server.may_have_changed.set()
         if body is None:
@@ -170,12 +176,15 @@ class Observer:
         self.bodies[message.number] = body
         if isinstance(body, wire.Request):
             self._numbers[id, message.msg_id] = message.number
-            if isinstance(body, RequestVote):
+            if id in self.scripted:
+                self._on_scripted_request(id, body)
+            elif isinstance(body, RequestVote):
                 self._on_request_vote(id, body)
             else:
                 self._on_leader_request(id, body)
         elif (number := self._numbers.get((message.dest, message.in_reply_to))) is not None:
             request = self.requests[message.number] = self.bodies[number]
+            self.request_numbers[message.number] = number
             self._on_reply(id, request, body)
             server.log.note_reply(number)
 
@@ -185,13 +194,29 @@ class Observer:
             server.may_have_changed.set()
         if message.in_reply_to is not None:
             server.heard[message.src] = now
-        if isinstance(body, AppendEntries | InstallSnapshot):
+        if body is not None:
+            server.received_term = max(server.received_term, body.term)
+        if isinstance(body, AppendEntries | InstallSnapshot) and message.dest not in self.scripted:
             server.log.receive(message.number, body)
         if isinstance(body, InstallSnapshot):
             server.offered[body.last_included_index] = body
         request = self.requests.get(message.number)
         if isinstance(body, Vote) and request and body.term == request.term == server.term:
             self._report(facts.Counted(message.dest, message.src, body.term, body.vote_granted))
+
+    def _on_scripted_request(self, id: str, request: wire.Request) -> None:
+        server, log = self.servers[id], self.servers[id].log
+        server.term = request.term
+        server.role = "candidate" if isinstance(request, RequestVote) else "leader"
+        if isinstance(request, AppendEntries):
+            self._known.add_request(request)
+            if request.entries:
+                log.note_uncompacted(request.prev_log_index + 1)
+            self._confirm_previous(id, request, "sent")
+            log.store(entries_of(request), is_durable=True)
+            log.committed = request.leader_commit
+        elif isinstance(request, InstallSnapshot):
+            log.install(request.last)
 
     def _on_request_vote(self, id: str, request: RequestVote) -> None:
         server, last = self.servers[id], (request.last_log_index, request.last_log_term)
@@ -218,6 +243,7 @@ class Observer:
         if isinstance(request, AppendEntries):
             self._confirm_previous(id, request, "sent")
             log.store(entries_of(request), is_durable=True)
+            log.committed = max(log.committed, request.leader_commit)
             if request.entries:
                 log.note_uncompacted(request.prev_log_index + 1)
         elif request.last_included_index >= log.snapshot:
@@ -235,7 +261,7 @@ class Observer:
 
     def _on_reply(self, id: str, request: RequestOrReply, reply: RequestOrReply) -> None:
         server = self.servers[id]
-        if server.term is not None and reply.term > server.term:
+        if server.term is None or reply.term > server.term or id in self.scripted:
             self._follow(id, reply.term)
         is_current = request.term == reply.term == server.term
         if is_current and server.role == "candidate" and not isinstance(reply, Vote):
@@ -249,6 +275,8 @@ class Observer:
                 # A follower may reject a request that begins in its snapshot, and suggest a later index.
                 if request.prev_log_index >= max(reply.next_index, 1):
                     self._on_mismatch(id, (request.prev_log_index, request.prev_log_term))
+            case InstallSnapshot(), Installed() if id in self.scripted and is_current:
+                server.log.install(request.last)  # a real server's state machine reports it
 
     def _on_mismatch(self, id: str, previous: Place) -> None:
         log = self.servers[id].log
@@ -262,6 +290,7 @@ class Observer:
         self._confirm_previous(id, request, "accepted")
         new = [each for each in entries if not log.has_stored(each.place)]
         self._overwrite(id, log.store(entries, is_durable=True), request.term)
+        log.committed = max(log.committed, min(request.leader_commit, request.last[0]))
         if new:
             self._report(facts.Stored(id, new, request.term))
 
@@ -275,7 +304,7 @@ class Observer:
     def _on_notification(self, id: str, notification: list[object]) -> None:
         server, log = self.servers[id], self.servers[id].log
         match notification:
-            case ["applied", int(index), int(term), command] if index > 0:
+            case ["applied", int(index), int(term), command] if 0 < index <= MAX_NUMBER:
                 entry = LogEntry(index, term, command)
                 log.note_uncompacted(index)
                 lost = log.confirm_up_to(entry.place, is_durable=False)
@@ -285,10 +314,10 @@ class Observer:
                 log.note_applied(index)
                 server.may_have_changed.set()  # the state machine may have taken a snapshot
                 self._report(facts.Applied(id, entry))
-            case ["restored", int(index), _] if index > 0:
+            case ["restored", int(index), _] if 0 < index <= MAX_NUMBER:
                 request = server.offered.pop(index, None)
-                # A restarted server restores its own snapshot before it reports its term.
-                is_from_leader = request is not None and server.term is not None
+                # A restarted server restores its own snapshot before it receives a message.
+                is_from_leader = request is not None and server.received_term >= request.term
                 if request is not None and index > log.snapshot:
                     self._overwrite(id, log.install(request.last), request.term)
                 log.note_snapshot(index)
@@ -302,6 +331,15 @@ class Observer:
     def _lose(self, id: str, copies: list[Copy], evidence: str) -> None:
         if copies:
             self._report(facts.Lost(id, copies, evidence))
+
+
+def decode(message: Message) -> RequestOrReply | None:
+    """Decode a Raft message. Return None for any other, and for one with an implausible number."""
+    try:
+        body = wire.read(message)
+    except NodeFault:  # `Figure3` reports it
+        return None
+    return body if all(0 <= getattr(body, name, 0) <= MAX_NUMBER for name in _NUMBERS) else None
 
 
 def _is_routine(server: ServerState, body: RequestOrReply | None, *, is_sender: bool) -> bool:

@@ -82,7 +82,7 @@ def entries_of(request: AppendEntries) -> list[LogEntry]:
 
 
 class Log:
-    """One server's log.
+    """One server's log. A scripted peer has none, so its log is whatever its latest messages claim.
 
     Attributes:
         copies: The entries by index, including those that the snapshot has replaced.
@@ -90,15 +90,19 @@ class Log:
         is_snapshot_confirmed: Whether the server is known to have that snapshot.
         applied: The last index that the state machine has received since the server started.
         led: The terms in which the server has been the leader.
+        committed: The highest commit index that the server has sent or accepted for its own entries.
+        end: The highest index in `copies`, or 0.
         version: A number that grows with each change.
+        changed: The indexes whose copies have changed. A reader may clear it.
     """
 
-    def __init__(self, known: KnownEntries) -> None:
+    def __init__(self, known: KnownEntries, *, is_scripted: bool = False) -> None:
         self.copies: dict[int, Copy] = {}
         self.snapshot, self.is_snapshot_confirmed = 0, False
-        self.applied = self.version = 0
+        self.applied = self.committed = self.end = self.version = 0
+        self.changed: set[int] = set()
         self.led: set[int] = set()
-        self._known = known
+        self._known, self._is_scripted = known, is_scripted
         self._ever_stored: set[Place] = set()
         self._unanswered: dict[int, set[Place]] = {}  # the entries of each request, by its number
         self._appending: dict[int, list[LogEntry]] = {}  # those that fit, since the last crash
@@ -145,9 +149,8 @@ class Log:
             old = self.copies.get(entry.number)
             new = Copy(entry, is_durable or (old is not None and old.is_durable))
             if new != old:
-                self.copies[entry.number] = new
+                self._put(new)
                 self._ever_stored.add(entry.place)
-                self.version += 1
         return overwritten
 
     def confirm_up_to(self, last: Place, *, is_durable: bool) -> list[Copy]:
@@ -164,7 +167,7 @@ class Log:
             ):
                 break
             entries.append(entry)
-        if all(self._may_have(each.place) for each in entries):
+        if self._is_scripted or all(self._may_have(each.place) for each in entries):
             self.store(reversed(entries), is_durable=is_durable)
             return []
         conflicts = [each.number for each in entries if self.conflicts_with(each.place)]
@@ -178,7 +181,7 @@ class Log:
         """
         denied = self._from(index)
         is_doubtful = any(each.is_durable and not each.predates_crash for each in denied)
-        if is_doubtful or self._is_in_snapshot(index):
+        if not self._is_scripted and (is_doubtful or self._is_in_snapshot(index)):
             self._doubt(denied)
             return []
         self.note_uncompacted(index)
@@ -187,11 +190,13 @@ class Log:
     def crash(self) -> None:
         """Make everything unconfirmed, and add the entries that the server may have been saving."""
         for entry in (each for entries in self._appending.values() for each in entries):
-            self.copies.setdefault(entry.number, Copy(entry, is_durable=False))
+            if entry.number not in self.copies:
+                self._put(Copy(entry, is_durable=False))
         self._appending.clear()
         for copy in self.copies.values():
             copy.is_confirmed, copy.predates_crash = False, True
-        self.applied, self.is_snapshot_confirmed = 0, False
+        self.applied, self.committed, self.is_snapshot_confirmed = 0, 0, False
+        self.changed.update(self.copies)
         self.version += 1
 
     def step_down(self) -> None:
@@ -210,13 +215,18 @@ class Log:
 
     def note_uncompacted(self, index: int) -> None:
         """Drop an unconfirmed snapshot if it covers an index that evidently is in no snapshot."""
-        if index <= self.snapshot and not self.is_snapshot_confirmed:
+        if index <= self.snapshot and (self._is_scripted or not self.is_snapshot_confirmed):
             self.note_snapshot(0, is_confirmed=False)
 
     def install(self, last: Place) -> list[Copy]:
         """Adopt a leader's snapshot as in Figure 13, and return the copies that it overwrites."""
         entries = [*self._known.back_from(last)][::-1]
-        discarded = [] if self.has(last) else self._delete_from(last[0] + 1)
+        discarded = []
+        if not self.has(last):
+            discarded = self._delete_from(last[0] + 1)
+            # No message has shown whether the snapshot has the entries before the known ones.
+            known = entries[0].number if entries else 0
+            self._doubt(e for e in self._from(self.applied + 1) if e.entry.number < known)
         self.note_snapshot(last[0])
         return self.store(entries, is_durable=False) + discarded
 
@@ -230,14 +240,26 @@ class Log:
         return self.is_snapshot_confirmed and index <= self.snapshot
 
     def _from(self, index: int) -> list[Copy]:
-        return [self.copies[each] for each in sorted(self.copies) if each >= index]
+        is_sparse = self.end - index > len(self.copies)
+        indexes = sorted(self.copies) if is_sparse else range(index, self.end + 1)
+        return [self.copies[each] for each in indexes if each >= index and each in self.copies]
+
+    def _put(self, copy: Copy) -> None:
+        index = copy.entry.number
+        self.copies[index], self.end = copy, max(self.end, index)
+        self.changed.add(index)
+        self.version += 1
 
     def _delete_from(self, index: int) -> list[Copy]:
         deleted = [self.copies.pop(each.entry.number) for each in self._from(index)]
+        self.changed.update(each.entry.number for each in deleted)
         self.version += len(deleted)
+        if deleted:
+            self.end = index - 1 if index - 1 in self.copies else max(self.copies, default=0)
         return deleted
 
     def _doubt(self, copies: Iterable[Copy]) -> None:
         for copy in copies:
             self.version += copy.is_confirmed
             copy.is_confirmed = False
+            self.changed.add(copy.entry.number)

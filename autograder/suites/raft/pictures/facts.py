@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from autograder.suites.raft.pictures.play.logs import Copy, LogEntry, Place
+from autograder.suites.raft.pictures.logs import Copy, LogEntry, Place
 
 
 class Campaigned(NamedTuple):

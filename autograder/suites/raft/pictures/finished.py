@@ -1,0 +1,77 @@
+"""The observer of a run that has ended.
+
+A game passes the result of each `submit` to its observer, but a trace has only the call. In a finished
+run, the entry that the leader later sends or applies shows the result.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+
+from autograder.base.wording import short
+from autograder.report.events.lanes import natural_key
+from autograder.suites.raft.harness import wire
+from autograder.suites.raft.pictures.logs import LogEntry, Place, entries_of
+from autograder.suites.raft.pictures.observer import MAX_NUMBER, Observer, decode
+from autograder.testkit import Event
+
+
+class FinishedObserver(Observer):
+    """An observer that must read exactly these events. A server that never starts is scripted.
+
+    Attributes:
+        talking: The senders and recipients of Raft messages.
+        sizes: The size of each real server's group, including silent servers, or 0 if it is unknown.
+    """
+
+    def __init__(self, events: Sequence[Event]) -> None:
+        messages = (e.message for e in events if e.message and e.message.type in wire.TYPES)
+        self.talking = {id for each in messages for id in (each.src, each.dest)}
+        self.sizes = {each.node: len(each.peers) for each in events if each.kind == "start"}
+        ids = sorted({*self.talking, *self.sizes}, key=natural_key)
+        super().__init__(ids, scripted=self.talking - self.sizes.keys())
+        self._accepted = dict(_accepted_commands(events)) if self.talking else {}
+        self._position = -1
+
+    def read(self, event: Event) -> None:
+        """Follow the next event of the trace."""
+        super().read(event)
+        self._position += 1
+        if entry := self._accepted.get(self._position):
+            server = self.servers[event.node]
+            if (server.role, server.term) == ("leader", entry.term):
+                self.note_accepted(event.node, entry)
+
+
+def _accepted_commands(events: Sequence[Event]) -> Iterator[tuple[int, LogEntry]]:
+    """Yield the position of each call of `submit` whose entry appears later, and that entry."""
+    calls: dict[str, dict[str, int]] = defaultdict(dict)  # by server and command, the latest call
+    seen: set[Place] = set()
+    paused: set[str] = set()  # such a server runs the call only when it resumes
+    for position, event in enumerate(events):
+        if event.kind == "pause":
+            paused.add(event.node)
+        elif event.kind in ("resume", "crash"):
+            paused.discard(event.node)
+            if event.kind == "crash":
+                calls.pop(event.node, None)
+        elif event.call and event.calls("submit") and event.call.args:
+            if event.node not in paused:
+                calls[event.node][short(event.call.args[0])] = position
+        elif waiting := calls.get(event.node):
+            for entry in (each for each in entries_in(event) if each.place not in seen):
+                seen.add(entry.place)
+                if (call := waiting.pop(short(entry.command), None)) is not None:
+                    yield call, entry
+
+
+def entries_in(event: Event) -> list[LogEntry]:
+    """Return the entries that a server sends or applies."""
+    if event.kind == "send" and event.message and event.message.type == "append_entries":
+        body = decode(event.message)
+        return entries_of(body) if isinstance(body, wire.AppendEntries) else []
+    match event.notification:
+        case ["applied", int(index), int(term), command] if 0 < index <= MAX_NUMBER:
+            return [LogEntry(index, term, command)]
+    return []
