@@ -61,7 +61,9 @@ class RunLogs:
         """Show and save a finished run, as the options request. `command` repeats the run."""
         if not (self.enabled and outcome.transcripts):
             return
-        from autograder.report.logs import page, text  # slow to import
+        from autograder.report.diagram_input import Scene
+        from autograder.report.logs import text  # slow to import
+        from autograder.report.viewer.pages import run_page
 
         self._has_run = True
         passed = outcome.verdict is Verdict.PASS
@@ -75,7 +77,11 @@ class RunLogs:
             try:
                 with open(f"{stem}.log", "w", encoding="utf-8") as file:
                     file.writelines(text.log_lines(log))
-                Path(f"{stem}.html").write_text(page.log_page(log, f"{stem.name}.log"), "utf-8")
+                scene = Scene(
+                    title, seen=outcome.seen, verdict=outcome.verdict, events=outcome.trace.events
+                )
+                page = run_page(lab_name(item.path), scene, transcripts=outcome.transcripts)
+                Path(f"{stem}.html").write_text(page, "utf-8")
             except OSError as error:
                 pytest.exit(f"--logs: cannot save {stem}: {error.strerror}", returncode=4)
 

@@ -1,4 +1,4 @@
-"""The entry point for front ends: a question in, and a recording, a node's state or a file out."""
+"""The entry point for front ends: a question in, and a recording, its details or a file out."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.settings import Settings
-from autograder.cluster.state_log import StateLog
+from autograder.play.details import details_of, state_log_for
 from autograder.play.failure import stop_of
 from autograder.play.game import LATENCY, TIME_MOVES, Game
-from autograder.play.inspection import Inspection, inspect_node
 from autograder.play.moves import valid_moves, valid_options
 from autograder.play.run import Run
 from autograder.play.saved_test import source_of_test
 from autograder.play.shared_page import shared_page
+from autograder.report.viewer.details import Details
 from autograder.report.viewer.recording import File, Move, Progress, Recording, Stop
 
 MAX_EVENTS = 200_000
@@ -43,8 +43,8 @@ class Question(msgspec.Struct):
         seed: The seed.
         options: The keyword arguments of `Game.start`.
         until: The second until which time runs on after the last move.
-        wants: A `recording`, a goal's `demonstration`, a node's `fields`, a `test` or a shared `page`.
-        subject: The ID of that goal, or the address of that node.
+        wants: A `recording`, a goal's `demonstration`, the `details`, a `test` or a shared `page`.
+        subject: The ID of that goal, or the nodes whose state the details need; see `state_log_for`.
     """
 
     lab: str
@@ -52,7 +52,7 @@ class Question(msgspec.Struct):
     seed: int = 1
     options: dict[str, Any] = {}
     until: float = 0.0
-    wants: Literal["recording", "demonstration", "fields", "test", "page"] = "recording"
+    wants: Literal["recording", "demonstration", "details", "test", "page"] = "recording"
     subject: str = ""
 
 
@@ -68,14 +68,14 @@ def game_of(lab: str) -> type[Game]:
     return game
 
 
-def answer(question: Question, root: Path) -> Recording | Inspection | File:
+def answer(question: Question, root: Path) -> Recording | Details | File:
     """Answer a question by running its game on a solution directory, in this process."""
     match question.wants:
         case "recording":
             return record(question, root)
         case "demonstration":
             return demonstrate(question, root)
-        case "fields":
+        case "details":
             return inspect(question, root)
         case "test":
             game = _new_run(question).recording
@@ -131,17 +131,17 @@ def demonstrate(question: Question, root: Path) -> Recording:
     return replace(record(question, root), notice=notice)
 
 
-def inspect(question: Question, root: Path) -> Inspection:
-    """Replay a game, and record the state of the node `subject`."""
-    log, run = StateLog(only=question.subject), _new_run(question)
+def inspect(question: Question, root: Path) -> Details:
+    """Replay a game, and record the state of the nodes `subject`."""
+    log, run = state_log_for(question.subject), _new_run(question)
 
     async def play(cluster: Cluster) -> None:
         cluster.states = log
         await run.play(cluster)
 
     with _runner(root) as runner:
-        runner.run_once(play, question.seed)
-    return inspect_node(log.states, question.subject)
+        outcome = runner.run_once(play, question.seed)
+    return details_of(run.recording, outcome, log)
 
 
 @contextmanager

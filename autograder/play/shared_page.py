@@ -44,7 +44,7 @@ def without_code(recording: Recording) -> Recording:
         stop = Stop(
             stop.kind, "Stopped at unwritten code." if stop.kind == "stub" else stop.headline
         )
-    return replace(recording, prints=[], stop=stop, notice="")
+    return replace(recording, prints=[], stop=stop, notice="", details=None)
 
 
 def shared_page(recording: Recording) -> str:

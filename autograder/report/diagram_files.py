@@ -11,7 +11,8 @@ from autograder.base.verdict import LabVerdict, TestVerdict
 from autograder.cluster.runner.outcome import Outcome
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
-from autograder.report.page import MAX_EMBEDDED_EVENTS, tests_to_illustrate, with_details
+from autograder.report.page import tests_to_illustrate, with_details
+from autograder.report.render.diagram_data import MAX_EMBEDDED_EVENTS
 from autograder.report.viewer.code import Edits
 
 

@@ -28,7 +28,6 @@ from autograder.report.summary import (
 )
 from autograder.report.wrapping import format_fields
 
-MAX_EMBEDDED_EVENTS = 3_000  # the `limit` for a diagram on a page that has many
 _MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 200 KB
 _FOLDED_MESSAGE = 160  # characters
 _FINDING = '<dl class="run-finding">'

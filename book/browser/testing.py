@@ -110,7 +110,8 @@ def forbid_debugger() -> None:
 
 
 def _send_log(request: Request, seed: int, solutions: Path, send: Send) -> None:
-    from autograder.report.logs import page, text  # slow to import
+    from autograder.report.diagram_input import Scene
+    from autograder.report.viewer.pages import run_page  # slow to import
 
     [name] = request.names
     test = suite_of(request.lab, optional=True)[name]
@@ -125,8 +126,8 @@ def _send_log(request: Request, seed: int, solutions: Path, send: Send) -> None:
         except Unsupported:
             send("text", f"With your current code, {NEEDS_PROCESSES}.")
             return
-    log = text.build_log(f"{name}, seed {seed}{', minimized' if request.plan else ''}", "", outcome)
-    send("log", _TERMINAL_ADVICE.sub("", page.log_page(log, "A log on your own computer")))
+    scene = Scene(name, seen=outcome.seen, verdict=outcome.verdict, events=outcome.trace.events)
+    send("log", run_page(request.lab, scene, transcripts=outcome.transcripts))
 
 
 def _send_source(request: Request, send: Send) -> None:

@@ -14,7 +14,7 @@ from autograder.cluster.runner.failure_parts import parts_of
 from autograder.cluster.runner.variants import Test
 from autograder.report.diagram import Diagram, Scene, draw
 from autograder.report.events.lanes import readable_names
-from autograder.report.page import MAX_EMBEDDED_EVENTS
+from autograder.report.render.diagram_data import MAX_EMBEDDED_EVENTS
 from autograder.report.render.html import ASSETS
 from autograder.testing import Cluster, Outcome, Verdict, run_test
 from book.figures.page import Figure, assets, prose

@@ -10,7 +10,8 @@ import msgspec
 from autograder.base.verdict import Function, Grade, LabVerdict, Line, TestVerdict, Verdict
 from autograder.report.code_text import format_excerpt
 from autograder.report.diagram import Scene, draw
-from autograder.report.page import MAX_EMBEDDED_EVENTS, grade_page
+from autograder.report.page import grade_page
+from autograder.report.render.diagram_data import MAX_EMBEDDED_EVENTS
 from autograder.report.summary import undecided_suffix
 from tests.report import scenes
 from tests.report.conftest import Reader

@@ -122,5 +122,5 @@ class Anonymizer:
             spans=[replace(span, title="", label=text(span.label)) for span in drawing.spans],
             folds=[text(fold) for fold in drawing.folds],
             board=board,
-            states=None,
+            fields=(),
         )

@@ -3,6 +3,7 @@
 player.js     `Player`, the entry point for a game whose moves a `Host` replays
 history.js    how a new move continues from any moment
 questions.js  the queue of questions to the host
+details.js    when to ask for the Sequence, the fields and the code
 goals.js      the suggestions and challenges
 toolbar.js    the options, Reset, Save, Share and the notices
 """

@@ -1,5 +1,6 @@
 // The entry point for a playable game. It keeps the moves, and asks its host for a new recording after each change.
 /** @import { Game, Host, Move, Options, Question, Recording } from "../../report/viewer/scripts/types.js" */
+import { GameDetails } from "./details.js";
 import { Goals } from "./goals.js";
 import { countMoves, isGame, messageMove, movesUntil, newGame, withoutLastMove } from "./history.js";
 import { make, prefersStillness, setText } from "../../report/viewer/scripts/html.js";
@@ -41,8 +42,6 @@ export class Player {
     this.losses = [];
     /** @type {Loss | undefined} */
     this.offeredLoss = undefined;
-    /** @type {{recording?: Recording, address?: string, version?: number}} */
-    this.inspected = {};
     this.stored = JSON.stringify(this.game);
     this.storeTimer = 0;
     this.questions = new Questions(host, { onSlow: (isSlow) => this.offerStop(isSlow), onError: (error) => this.fail(error) });
@@ -62,10 +61,11 @@ export class Player {
       onDraw: () => this.onDraw(),
       remark: (text) => this.remark.show(text, {}, `at ${this.playhead.time}`),
       addLinks: (report) => host.addLinks?.(report),
-    });
+    }, host.openLine);
+    this.details = new GameDetails(this.screen, this.questions, (question) => this.ask(question));
     this.playhead = this.screen.playhead;
-    this.screen.element.prepend(this.label, this.toolbar.element);
-    this.screen.night.after(this.problem.element, this.undoOffer.element, this.receipt.element, this.remark.element);
+    this.screen.pictures.prepend(this.label, this.toolbar.element);
+    this.screen.views.element.after(this.problem.element, this.undoOffer.element, this.receipt.element, this.remark.element);
     this.screen.report.after(this.goals.element);
     container.replaceChildren(this.screen.element);
     this.toolbar.draw(this.game, []);
@@ -242,6 +242,7 @@ export class Player {
 
   beginVersion() {
     this.recording = undefined;
+    this.details.cancel();
     for (const notice of [this.problem, this.receipt, this.remark]) notice.show("");
     this.setBusy(true);
     return ++this.questions.version;
@@ -315,7 +316,7 @@ export class Player {
     if (this.playhead.isRunning) this.storeTimer ||= window.setTimeout(() => this.store(), STORE_MS);
     else queueMicrotask(() => this.store()); // on a busy page, a reload can precede any timer
     this.remarkOnMoment();
-    this.inspectSelection(recording);
+    this.details.update(recording);
     this.keepAhead(recording);
   }
 
@@ -333,24 +334,6 @@ export class Player {
     if (later) remark.show(`A new move here replaces ${later}.`, { "Continue from here": () => this.removeLaterMoves() }, key);
     else if (!canMove) remark.show("No move is left. Rewind, or press Reset.", {}, key);
     else if (remark.key) remark.show("");
-  }
-
-  /** @param {Recording} recording */
-  async inspectSelection(recording) {
-    const actor = this.playhead.reel?.actorsAt(this.playhead.time).find(({ id }) => id === this.screen.selection.actor);
-    const address = actor?.address ?? actor?.id;
-    if (!address || (this.inspected.recording === recording && this.inspected.address === address)) return;
-    // The fields of a shorter recording of the same version are still true, but no others are.
-    const { version } = this.questions, isSame = this.inspected.address === address && this.inspected.version === version;
-    const inspected = (this.inspected = { recording, address, version });
-    if (!isSame) {
-      this.screen.inspection = "Reading its fields…";
-      this.screen.draw();
-    }
-    const inspection = await this.ask({ wants: "fields", subject: address, until: recording.end / 1e6 });
-    if (inspected !== this.inspected) return;
-    this.screen.inspection = inspection ?? "Its fields are unknown.";
-    this.screen.draw();
   }
 
   /** @param {Recording} recording */

@@ -1,7 +1,7 @@
-"""The log of a run: its printed lines, messages, operations and faults, as text and as a page.
+"""The log of a run: its printed lines, messages, operations and faults, as text and as a table.
 
 With `-s` or `--logs`, but never in grading, a cluster keeps a `Transcript` of the nodes' output. This
-package merges it with the trace and the history. The page creates elements only for the rows in view.
+package merges it with the trace and the history. The viewer's Log shows the table.
 
 Output must not change a run. It is therefore not part of the trace, log records are stamped without
 advancing the node's clock, and a printed line wakes a waiting test only if that test has read the

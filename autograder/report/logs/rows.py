@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -15,7 +15,6 @@ from autograder.checkers.history import Operation
 from autograder.cluster.states import States
 from autograder.cluster.trace import Event, Message, Reason
 from autograder.cluster.transcript import Entry, Transcript
-from autograder.report.states.page_data import Position, position
 from autograder.report.states.text import MAX_CHANGES, describe_change
 from labs.node.hosts.output import TAG
 
@@ -36,9 +35,8 @@ class Row(NamedTuple):
         node: The node or client, or "" if the row concerns the whole cluster.
         kind: One word, such as `print`, `send` or `crash`.
         text: The rest of the line.
-        column: The column in which a page shows the row, if it is not `node`.
+        column: The column in which the viewer shows the row, if it is not `node`.
         message: The number of the message that the row is about.
-        position: The row's steps, if the nodes' state was recorded.
     """
 
     now: int
@@ -47,7 +45,6 @@ class Row(NamedTuple):
     text: str
     column: str = ""
     message: int | None = None
-    position: Position = Position()
 
 
 class _Envelope(msgspec.Struct):
@@ -63,34 +60,34 @@ def printed_rows(transcript: Transcript) -> list[Row]:
     return sorted((row for row in rows if row.kind in OUTPUT_KINDS), key=attrgetter("now"))
 
 
-def all_rows(transcript: Transcript, states: States | None = None) -> list[Row]:
-    """Return every row, in time order. A step's output and changes precede its messages."""
+def all_rows(
+    transcript: Transcript,
+    states: States | None = None,
+    operations: Sequence[Operation] | None = None,
+) -> list[Row]:
+    """Return every row, in time order. A step's output and changes precede its messages.
+
+    `operations` replace the transcript's history.
+    """
+    history = [*transcript.history] if operations is None else operations
     senders = {event.node for event in transcript.trace.events if event.kind == "send"}
     rows, errors = [*_in_causal_order(_recorded_rows(transcript))], transcript.trace.errors
-    for operation in transcript.history:
+    for operation in history:
         column = "" if operation.client in senders else operation.node
         call = line(f"{operation.name}({', '.join(map(repr, operation.args))})", MAX_DETAIL)
         rows.append(Row(operation.invoked, operation.client, "call", call, column))
         if operation.returned is not None:
             result = line(f"{operation} {_describe_result(operation, errors)}", MAX_DETAIL)
             rows.append(Row(operation.returned, operation.client, "return", result, column))
-    clients = {operation.client for operation in transcript.history}
+    clients = {operation.client for operation in history}
 
     def order(row: Row) -> tuple[int, bool]:
         # A simulated client sends its request in the same microsecond as its call.
         return row.now, row.kind in ("send", "drop") and row.text.partition("->")[0] in clients
 
     if states is not None:
-        rows = [*_state_rows(states), *(_with_position(row, states) for row in rows)]
+        rows = [*_state_rows(states), *rows]
     return sorted(rows, key=order)
-
-
-def _with_position(row: Row, states: States) -> Row:
-    if row.kind == "recv":
-        step = states.step_for_input(row.node, row.now, row.message)
-    else:
-        step = None if row.kind == "drop" else states.step_for_event(row.node, row.now, row.kind)
-    return row._replace(position=position(states, row.now, step))
 
 
 def _state_rows(states: States) -> Iterator[Row]:
@@ -101,7 +98,7 @@ def _state_rows(states: States) -> Iterator[Row]:
             texts.append(describe_change(states, field, index) + (f"  [{place}]" if place else ""))
         texts += [f"and {len(changes) - MAX_CHANGES} more changes"] * (len(changes) > MAX_CHANGES)
         for text in texts:
-            yield Row(step.begin + 1, step.node, "state", text, position=Position(index, index))
+            yield Row(step.begin + 1, step.node, "state", text)
 
 
 def _describe_result(operation: Operation, errors: ErrorTable) -> str:

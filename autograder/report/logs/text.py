@@ -10,10 +10,7 @@ from autograder.base.verdict import Verdict
 from autograder.cluster.runner.failure_parts import parts_of
 from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.states import States
-from autograder.report.events.blame import relevant_nodes
 from autograder.report.logs.rows import Row, all_rows, printed_rows
-from autograder.report.states.page_data import Position
-from autograder.report.states.suspects import suspects_first
 
 
 @dataclass(frozen=True)
@@ -27,7 +24,6 @@ class Log:
         failure: The failure message without the excerpt of the output, or "".
         rows: The rows. Time restarts at each `variant` row, where a new cluster begins.
         states: The nodes' states in the last cluster, if they were recorded.
-        involved: The IDs of the nodes that the failure involves.
     """
 
     title: str
@@ -36,7 +32,6 @@ class Log:
     failure: str
     rows: Sequence[Row]
     states: States | None = None
-    involved: Sequence[str] = ()
 
 
 def build_log(title: str, command: str, outcome: Outcome) -> Log:
@@ -50,14 +45,9 @@ def build_log(title: str, command: str, outcome: Outcome) -> Log:
         rows += all_rows(transcript, states if transcript.trace is outcome.trace else None)
     end = rows[-1].now if rows else 0
     verdict = f"{outcome.verdict.value} {failure}".split("\n")[0].strip()
-    last = Position(len(states.steps) - 1 if states else -1)
-    rows.append(Row(end, "", "verdict", verdict, position=last))
-    relevant = relevant_nodes(
-        outcome.seen, outcome.trace.events, [*outcome.history], outcome.failure
-    )
-    involved = suspects_first(states or States(), outcome.failure, relevant)
+    rows.append(Row(end, "", "verdict", verdict))
     title, command = line(title, MAX_SENTENCE), line(command, MAX_EVIDENCE)
-    return Log(title, command, outcome.verdict, failure, rows, states, involved)
+    return Log(title, command, outcome.verdict, failure, rows, states)
 
 
 def log_lines(log: Log) -> Iterator[str]:

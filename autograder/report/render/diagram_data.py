@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterator, Sequence
-from typing import Any
+from collections.abc import Callable, Iterator, Sequence
 
 import msgspec
 
 from autograder.base.sanitize import line
+from autograder.cluster.trace import Message
 from autograder.report.diagram_input import Scene
 from autograder.report.events.folding import fold_label
 from autograder.report.events.lanes import SHARED_LANE, Lane, assign_lanes
@@ -16,17 +16,18 @@ from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board
 from autograder.report.events.timeline import timeline_for
-from autograder.report.states.diagram_rows import Changes, diagram_states
-from autograder.report.states.page_data import EMBEDDED_BYTES, PAGE_BYTES
+from autograder.report.states.diagram_rows import Changes, LaneField, figure_fields
 
 MAX_EVENTS = 15_000  # events that a diagram includes, around the selected ones
+MAX_EMBEDDED_EVENTS = 3_000  # the same on a page that has many diagrams
 
 
 class Row(msgspec.Struct, frozen=True, array_like=True):
     """One event. `src` and `dest` are lane indexes, or -1 for none, and `look` holds CSS classes.
 
     `cause` is the row after which a message was sent. `changes` holds the lane and a short text for
-    each field that the event changed, such as `held = ['Yes.']`. See `DiagramEvent` for the other fields.
+    each field that the event changed, such as `held = ['Yes.']`. `message` is a message's number in
+    the trace, or -1. See `DiagramEvent` for the other fields.
     """
 
     at: int
@@ -40,6 +41,7 @@ class Row(msgspec.Struct, frozen=True, array_like=True):
     key: str
     name: str
     changes: Changes = ()
+    message: int = -1
 
     def has(self, word: str) -> bool:
         """Return whether the row has a CSS class."""
@@ -58,7 +60,7 @@ class Drawing(msgspec.Struct, frozen=True, omit_defaults=True):
         folds: A label for the hidden events before each of those rows and after the last, or "".
         left_out: The number of hidden events that are not included in `rows`.
         board: The table of node states, if the lab has one.
-        states: The recorded state of the nodes as JSON, which the drawing code does not read.
+        fields: The fields that a book's figure shows below the lanes' names.
     """
 
     title: str
@@ -69,21 +71,30 @@ class Drawing(msgspec.Struct, frozen=True, omit_defaults=True):
     folds: list[str]
     left_out: int
     board: Board | None = None
-    states: Any = None
+    fields: Sequence[LaneField] = ()
 
 
-def build_drawing(scene: Scene, limit: int = MAX_EVENTS) -> Drawing:
-    """Build the drawing of a scene with at most `limit` rows."""
+def build_drawing(
+    scene: Scene, limit: int = MAX_EVENTS, is_folded: Callable[[int], bool] | None = None
+) -> Drawing:
+    """Build the drawing of a scene with at most `limit` rows.
+
+    By default, the folds hide all but the events that explain a failure. With `is_folded`, they hide the
+    messages whose numbers it accepts.
+    """
     timeline = timeline_for(scene)
-    events, selected = timeline.events, timeline.first_view()
+    events = timeline.events
+    if is_folded is None:
+        selected = timeline.first_view()
+    else:
+        selected = [n for n, event in enumerate(events) if not is_folded(_message_of(event))]
     focus = [event.src for event in events[-1:] if event.has("found") and event.src]
     lanes = assign_lanes(timeline.scene, [*focus, *_participants(events, selected)])
     lane_indexes = {id: index for index, id in enumerate(lanes)}
     indexes = _included_indexes(len(events), selected, limit)
     included = [events[index] for index in indexes]
     first_view = [bisect_left(indexes, index) for index in selected]
-    size = PAGE_BYTES if limit >= MAX_EVENTS else EMBEDDED_BYTES
-    states, changes = diagram_states(scene, included, list(lanes), size)
+    fields, changes = figure_fields(scene, included, list(lanes))
     rows = _build_rows(included, lane_indexes, changes)
     if focus and not scene.at_fault:  # a failure in a lane marks that lane's node as at fault
         rows = [msgspec.structs.replace(row, src=-1) if row.has("found") else row for row in rows]
@@ -96,7 +107,7 @@ def build_drawing(scene: Scene, limit: int = MAX_EVENTS) -> Drawing:
         folds=list(_fold_labels(events, selected)),
         left_out=len(events) - len(indexes),
         board=timeline.board(included, lane_indexes, first_view),
-        states=states,
+        fields=fields or (),
     )
 
 
@@ -132,9 +143,15 @@ def _build_rows(
             event.key,
             event.name,
             changes[row],
+            _message_of(event),
         )
         for row, event in enumerate(events)
     ]
+
+
+def _message_of(event: DiagramEvent) -> int:
+    source = (event.merged or event).source
+    return source.number if isinstance(source, Message) else -1
 
 
 def _departure_row(row: int, event: DiagramEvent, times: Sequence[int]) -> int:

@@ -1,4 +1,4 @@
-"""A diagram as HTML: the failure message, the static SVG, the legend and the data for `diagram.js`."""
+"""A diagram as HTML: the failure message, the static SVG, the legend and the data for `figure.js`."""
 
 from __future__ import annotations
 
@@ -27,22 +27,11 @@ from autograder.report.render.cycle import cycle_figure
 from autograder.report.render.diagram_data import Drawing, Row
 from autograder.report.render.layout import Item, Layout
 from autograder.report.render.svg import render_cell, render_shape, render_span, render_svg
+from autograder.report.viewer import scripts
 
-_FILES = files("autograder.report")
-
-
-def _read(*names: str) -> str:
-    return "".join(_FILES.joinpath(name).read_text(encoding="utf-8") for name in names)
-
-
-def _script(*names: str) -> str:
-    """Join scripts in a scope of their own, since a page may include them twice."""
-    return f'(() => {{\n"use strict";\n{_read("render/helpers.js", *names)}}})();\n'
-
-
-CSS = _read("render/diagram.css", "render/cycle.css", "render/board.css", "states/states.css")
-JS = _script("render/layout.js", "render/svg.js", "render/diagram.js", "states/states.js")
-STATES_JS = _script("states/states.js")
+_SHEETS = (files("autograder.report.render").joinpath(name) for name in ("page.css", "cycle.css"))
+CSS = scripts.DIAGRAM_STYLE + "".join(sheet.read_text("utf-8") for sheet in _SHEETS)
+JS = scripts.classic_script(scripts.FOLDER / "sequence" / "figure.js")
 ASSETS = f"<style>{CSS}</style><script>{JS}</script>"
 _COLOR_PAIR = re.compile(r"(--[\w-]+): light-dark\((#\w+), #\w+\)")
 _CODE = re.compile(r"`([^`\n]+)`")
@@ -113,28 +102,37 @@ def render_failure(
     return f'<dl class="run-finding">{"".join(rows)}</dl>'
 
 
+def render_finding(scene: Scene) -> str:
+    """Render the fields of a scene's failure."""
+    notice = scene.states.notice if scene.states and not scene.states.steps else ""
+    finding = (scene.promise, scene.seen, scene.command, scene.minimized, scene.rule, notice)
+    return render_failure(*finding, scene.failure)
+
+
 def render_figure(scene: Scene, drawing: Drawing) -> str:
-    """Render a diagram for a page that includes `ASSETS`."""
+    """Render a diagram without the viewer's other views, for a page that includes `ASSETS`."""
     data = script_json(drawing)
     name = f"run-{hashlib.sha256(data.encode()).hexdigest()[:12]}"
     label = f"Message diagram of {drawing.title}"
-    notice = scene.states.notice if scene.states and not scene.states.steps else ""
-    finding = (scene.promise, scene.seen, scene.command, scene.minimized, scene.rule, notice)
     return (
         f"<figure{attributes(class_='run-picture', id=name, role='group', aria_label=label)}>"
         f"{render_heading(scene.verdict, drawing.title)}"
-        f"{render_failure(*finding, scene.failure)}"
+        f"{render_finding(scene)}"
         f"{cycle_figure(scene.cycle, 'dependency cycle')}"
-        f'<div class="run-live"></div><div class="run-static">{render_svg(drawing)}</div>{_legend(drawing)}'
+        f'<div class="run-live"></div><div class="run-static">{render_svg(drawing)}</div>'
+        f"{render_legend(drawing)}"
         f'<script type="application/json" class="run-data">{data}</script></figure>'
     )
 
 
 def render_heading(verdict: Verdict, title: str) -> str:
     """Render a test's verdict and name."""
-    look = f"run-verdict {verdict.value.lower()}"
-    badge = f"<span{attributes(class_=look)}>{verdict.value}</span>"
-    return f'<p class="run-title">{badge} {escaped(title)}</p>'
+    return f'<p class="run-title">{render_badge(verdict)} {escaped(title)}</p>'
+
+
+def render_badge(verdict: Verdict) -> str:
+    """Render a verdict."""
+    return f'<span class="run-verdict {verdict.value.lower()}">{verdict.value}</span>'
 
 
 _LEGEND_ROWS = [  # CSS classes, whether the shape is an arrow, and its meaning
@@ -160,7 +158,7 @@ _LEGEND_SPANS = [
 ]
 
 
-def _legend(drawing: Drawing) -> str:
+def render_legend(drawing: Drawing) -> str:
     """Render the collapsed legend, to which the script adds its controls."""
     span_layout = Layout(
         40, {0: 4, 1: 20}, [], 0, [Item(0, False, [], 3), Item(1, False, [], 17)], 20

@@ -1,7 +1,8 @@
-"""The format of a recording, which is all that the stage knows about a game.
+"""The format of a recording, which is all that the viewer knows about a game or a test's run.
 
-Times are in microseconds. A recording usually extends beyond the moment that the player sees, so
-everything in it has a time, and the stage shows nothing before then. `scripts/types.js` mirrors this module.
+Times are in microseconds. A game's recording usually extends beyond the moment that the player sees, so
+everything in it has a time, and the stage shows nothing before then. `scripts/types.js` mirrors this
+module.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from typing import Any, Literal, NamedTuple
 
 import msgspec
 
+from autograder.report.viewer.details import Details
 from autograder.report.viewer.picture import Actor, Label, Row
 
 Move = tuple[Any, ...]  # the name of a method of `Game`, and its arguments
@@ -139,6 +141,7 @@ class Recording(msgspec.Struct, tag="recording", tag_field="is", kw_only=True):
         prints: The nodes' output.
         goals: The things to try.
         stop: The reason why the game ends at `end`, or None if it could go on.
+        details: The other views of a test's run. A game asks for them separately.
     """
 
     lab: str
@@ -163,6 +166,7 @@ class Recording(msgspec.Struct, tag="recording", tag_field="is", kw_only=True):
     prints: list[Print] = []
     goals: list[Progress] = []
     stop: Stop | None = None
+    details: Details | None = None
 
 
 class File(msgspec.Struct, tag="file", tag_field="is"):

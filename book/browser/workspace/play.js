@@ -5,6 +5,7 @@ import { allFiles } from "../editors.js";
 import { pythonIdle, setStatus, startPython } from "../python.js";
 import { loadFile, onChange } from "../storage.js";
 import { withLinks } from "./details.js";
+import { goToLine, resolveFile } from "./files.js";
 import { lab } from "./lab.js";
 import { setAddress, showPane } from "./layout.js";
 import { abandonReplay, ask, parses, replayEnded, stopReplay } from "./replays.js";
@@ -62,6 +63,7 @@ function createHost() {
     example: fetchRecording,
     howToStart: `To play on your own code, work up to “${first.title}”.`,
     addLinks,
+    openLine: (path, line) => resolveFile(path) && goToLine(resolveFile(path), line),
   };
 }
 

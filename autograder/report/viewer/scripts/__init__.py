@@ -1,13 +1,20 @@
 """The viewer's JavaScript modules and style sheets.
 
-viewer.js        `showRecording`, the entry point for a finished recording
-types.js         the recording's format
-reel.js          a recording, indexed by time
-playhead.js      the moment on the stage, and its animation
-screen.js        the layout, the controls of time and the selection
-scene.js         the picture of one moment, from actors.js, packets.js and tables.js
-timeline.js      the slider, with a mark for each move
-html.js          the helpers that build elements
+page.js         the entry point for a page with test runs
+viewer.js       `showRecording`, the entry point for a finished game
+types.js        the recording's format
+reel.js         a recording, indexed by time
+playhead.js     the moment of the cursor, and its animation
+screen.js       the layout, the controls of time, and the cursor that all views share
+timeline.js     the slider, with a mark for each move and for the violation
+tabs.js         the choice of a view
+scene.js        the Stage, from actors.js, packets.js and tables.js
+sequence/       the Sequence, and in figure.js the same diagram alone, for the book
+log/            the Log
+debugger/       the code and the selected node's fields
+message_bar.js  the selected message of a game
+frame.js        the messages to and from a page around the viewer's frame
+html.js         the helpers that build elements
 
 A notebook and an offline file cannot fetch modules, so `script` joins them. For that, each import
 must be one line that renames nothing, no imports may form a cycle, and `export` must begin a declaration.
@@ -50,7 +57,21 @@ def script(entry: Path) -> str:
     return "".join(scopes) + main
 
 
-def style() -> str:
-    """Return all style sheets as one. Those in subfolders come last."""
+def classic_script(entry: Path) -> str:
+    """Return `script` in a scope of its own, for a page that may include it twice."""
+    return f'(() => {{\n"use strict";\n{script(entry)}}})();\n'
+
+
+def _sheets(is_diagram: bool) -> str:
     sheets = [*sorted(FOLDER.glob("*.css")), *sorted(FOLDER.glob("*/*.css"))]
-    return "".join(sheet.read_text("utf-8") for sheet in sheets)
+    chosen = (each for each in sheets if (each.parent.name == "sequence") == is_diagram)
+    return "".join(sheet.read_text("utf-8") for sheet in chosen)
+
+
+DIAGRAM_STYLE = _sheets(is_diagram=True)  # which a static diagram needs too
+VIEWER_STYLE = _sheets(is_diagram=False)
+
+
+def style() -> str:
+    """Return all style sheets as one."""
+    return DIAGRAM_STYLE + VIEWER_STYLE

@@ -1,4 +1,4 @@
-// The helpers that build the stage's elements. They insert all strings as text.
+// The helpers that build the viewer's elements, which insert all strings as text, and a binary search.
 /** @import { Chip } from "./types.js" */
 
 /** @type {<K extends keyof HTMLElementTagNameMap>(tag: K, className?: string, ...children: (Node | string)[]) => HTMLElementTagNameMap[K]} */
@@ -61,7 +61,21 @@ export function makeChip({ text, look, note, title }) {
   return title ? setAttributes(chip, { role: "img", "aria-label": title }) : chip;
 }
 
-/** @type {(time: number) => string} */
-export const formatTime = (time) => `${(time / 1e6).toFixed(3)} s`;
+/** @type {(time: number, digits?: number) => string} */
+export const formatTime = (time, digits = 3) => `${(time / 1e6).toFixed(digits)} s`;
 
 export const prefersStillness = () => matchMedia("(prefers-reduced-motion: reduce)").matches;
+
+/**
+ * Return the number of items, sorted by time, that are not later than `time`.
+ * @type {<T>(items: T[], time: number, timeOf: (item: T) => number) => number}
+ */
+export function countUntil(items, time, timeOf) {
+  let low = 0, high = items.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (timeOf(items[middle]) <= time) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

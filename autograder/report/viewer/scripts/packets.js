@@ -8,18 +8,19 @@ const AFTERGLOW_MS = 350; // for which a message stays visible if it travels too
 const VISIBLE_MS = 100; // the shortest flight that can be followed
 const CLEARANCE = 36, LANE = 8; // pixels from a disc's center, and from the middle of the link
 const CUT_AT = 0.45, FARTHEST = 0.85; // fractions of the way, for a message that the network loses and for any that has not arrived
+const PINNED = [0.15, 0.75]; // the range of fractions for the message at the cursor, which must not hide behind a disc
 
 /**
  * Return the fraction of its way that a message has traveled.
- * @type {(flight: Flight, time: number, latency: number) => number}
+ * @type {(flight: Flight, time: number) => number}
  */
-function progressOf({ sent, ended, isLost, holds }, time, latency) {
+function progressOf({ sent, ended, duration, isLost, holds }, time) {
   /** @type {(when: number) => number} */
-  const unhindered = (when) => Math.min((when - sent) / latency, FARTHEST);
-  if (ended === sent) return Math.min(unhindered(time), CUT_AT);
+  const unhindered = (when) => Math.min((when - sent) / duration, FARTHEST);
+  if (isLost && ended === sent) return Math.min(unhindered(time), CUT_AT);
   if (holds.length && holds[0] <= time) {
     const stopped = unhindered(holds[0]), released = holds.length % 2 ? Infinity : holds[holds.length - 1];
-    const remaining = ended === null ? latency : ended - released;
+    const remaining = ended === null ? duration : ended - released;
     return isLost || time < released ? stopped : Math.min(1, stopped + (1 - stopped) * (time - released) / remaining);
   }
   if (ended !== null && time >= ended) return isLost ? unhindered(ended) : 1;
@@ -39,30 +40,35 @@ export class Packets {
 
   /**
    * Draw the messages of a moment. `rate` is in microseconds per real millisecond, and 0 while time stands still.
-   * @type {(reel: Reel, time: number, rate: number, actors: Actor[], selected: number) => void}
+   * A `pinned` message is drawn even if it is not underway.
+   * @type {(reel: Reel, time: number, rate: number, actors: Actor[], selected: number, pinned?: Flight) => void}
    */
-  draw(reel, time, rate, actors, selected) {
-    const { latency } = reel.recording, isFast = rate * VISIBLE_MS > latency;
-    const lookBack = isFast ? rate * AFTERGLOW_MS : latency;
+  draw(reel, time, rate, actors, selected, pinned) {
+    const { latency } = reel.recording, lookBack = Math.max(rate * AFTERGLOW_MS, latency);
+    /** @type {(flight: Flight) => boolean} */
+    const isFast = (flight) => rate * VISIBLE_MS > flight.duration;
+    /** @type {(flight: Flight) => boolean} */
+    const isVisible = (flight) => isUnderway(flight, time) || time - (flight.ended ?? 0) < (isFast(flight) ? rate * AFTERGLOW_MS : flight.isLost ? latency : 0);
     const places = new Map(actors.map(({ id, address, place }) => [address ?? id, place]));
-    const flights = reel.flightsAt(time, lookBack).filter((flight) => (
-      places.has(flight.src) && places.has(flight.dest) && flight.src !== flight.dest && (isFast || flight.isLost || isUnderway(flight, time))
+    const flights = [...(pinned ? [pinned] : []), ...reel.flightsAt(time, lookBack).filter(isVisible)].filter((flight) => (
+      places.has(flight.src) && places.has(flight.dest) && flight.src !== flight.dest
     ));
     // At speed, only the last routine message of each link is drawn.
-    const distinct = new Map(flights.map((flight) => [isFast && flight.isRoutine ? `${flight.src} ${flight.dest}` : flight, flight]));
+    const distinct = new Map(flights.map((flight) => [isFast(flight) && flight.isRoutine ? `${flight.src} ${flight.dest}` : flight, flight]));
     this.drawn = new Map([...distinct.values()].map((flight) => [flight, this.drawn.get(flight) ?? this.create(flight, reel)]));
     /** @type {Map<string, number>} */
     const sharing = new Map();
     for (const [flight, { button, trail }] of this.drawn) {
       const route = `${flight.src} ${flight.dest}`, position = sharing.get(route) ?? 0;
-      if (!isFast) sharing.set(route, position + 1);
+      if (!isFast(flight)) sharing.set(route, position + 1);
       const along = this.path(/** @type {Actor["place"]} */ (places.get(flight.src)), /** @type {Actor["place"]} */ (places.get(flight.dest)), position);
-      const hasEnded = !isUnderway(flight, time), progress = progressOf(flight, time, latency);
+      const hasEnded = !isUnderway(flight, time), traveled = progressOf(flight, time);
+      const progress = flight === pinned ? Math.min(Math.max(traveled, flight.isLost && hasEnded ? CUT_AT : PINNED[0]), PINNED[1]) : traveled;
       const isLost = flight.isLost && hasEnded && (flight.ended !== flight.sent || progress >= CUT_AT);
-      const isStill = rate > 0 && !isHeld(flight, time) && (isFast || prefersStillness());
+      const isStill = rate > 0 && !isHeld(flight, time) && (isFast(flight) || prefersStillness());
       const [x, y] = along(isStill && !isLost ? 0.5 : progress), [x1, y1] = along(0), [x2, y2] = isStill && !isLost ? along(1) : [x, y];
-      const opacity = isFast && hasEnded ? String(1 - (time - (flight.ended ?? time)) / lookBack) : "";
-      const look = `is-${flight.label.kind ?? "request"}${flight.isRoutine ? " is-routine" : ""}${isLost ? " is-lost" : ""}`;
+      const opacity = isFast(flight) && hasEnded ? String(1 - (time - (flight.ended ?? time)) / lookBack) : "";
+      const look = `is-${flight.label.kind ?? "request"}${flight.isRoutine && flight !== pinned ? " is-routine" : ""}${isLost ? " is-lost" : ""}`;
       setAttributes(button, { class: `play-packet ${look}${isHeld(flight, time) ? " is-held" : ""}`, "aria-pressed": flight.number === selected });
       Object.assign(button.style, { transform: `translate(${x}px, ${y}px) translate(-50%, -50%)`, opacity });
       setAttributes(trail, { class: look, x1, y1, x2, y2 }).style.opacity = opacity;

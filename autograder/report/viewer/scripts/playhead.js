@@ -26,9 +26,14 @@ export class Playhead {
   }
 
   /** @param {number} time */
-  set(time) {
+  within(time) {
     const { begin = 0, end = 0 } = this.reel?.recording ?? {};
-    this.time = Math.max(begin, Math.min(time, end));
+    return Math.max(begin, Math.min(time, end));
+  }
+
+  /** @param {number} time */
+  set(time) {
+    this.time = this.within(time);
     this.horizon = Math.max(this.horizon, this.time);
     this.onChange();
   }
@@ -40,7 +45,14 @@ export class Playhead {
 
   // A glide ends at its event, so that the next action starts there however quickly it follows.
   pause() {
-    const time = this.glide?.to ?? Math.round(this.time);
+    this.jump(this.glide?.to ?? Math.round(this.time));
+  }
+
+  /**
+   * Stop at a moment, without first completing a glide.
+   * @param {number} time
+   */
+  jump(time) {
     Object.assign(this, { isRunning: false, glide: undefined, rate: 0 });
     cancelAnimationFrame(this.request);
     this.set(time);

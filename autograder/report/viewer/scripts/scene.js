@@ -7,7 +7,13 @@ import { formatTime, looks, make, makeSvg, setAttributes, setText } from "./html
 import { Packets } from "./packets.js";
 import { Tables } from "./tables.js";
 
-/** @typedef {{actor: string, message: number}} Selection */
+/**
+ * @typedef {object} Selection
+ * @property {string} actor
+ * @property {number} message
+ * @property {number} [time] The moment at which the message is the cursor's, and is drawn even if it is not underway.
+ * @property {boolean} [isSend] Whether the cursor is at its sending.
+ */
 
 /** @type {Record<string, string>} By the kind of stop. */
 const WAYS_OUT = {
@@ -16,6 +22,9 @@ const WAYS_OUT = {
   limit: "Rewind, or press Reset.",
   error: "Rewind, or press Reset.",
 };
+
+/** @type {(text: string) => string} */
+const asSentence = (text) => (/[.?]$/.test(text) ? text : `${text}.`);
 
 export class Scene {
   /** @param {{selectActor: (id: string) => void, selectMessage: (flight: Flight) => void, move: ActorActions["move"], redraw: () => void}} actions */
@@ -31,7 +40,7 @@ export class Scene {
     this.words = make("span", "", "Starting your code…");
     this.said = make("div", "play-said", this.words, this.when);
     this.legend = make("div", "play-legend");
-    this.elements = [this.stage, this.said, this.tables.element, this.legend];
+    this.element = make("div", "play-scene", this.stage, this.said, this.tables.element, this.legend);
     new ResizeObserver(() => {
       this.packets.size = { width: area.clientWidth, height: area.clientHeight };
       redraw();
@@ -43,14 +52,25 @@ export class Scene {
    * @type {(reel: Reel, time: number, rate: number, selection: Selection, mode: Mode, opening: string) => void}
    */
   draw(reel, time, rate, selection, mode, opening) {
-    const { stop, end, height, legend } = reel.recording, actors = reel.actorsAt(time);
+    const { stop, end, height, legend, notice, details } = reel.recording, actors = reel.actorsAt(time);
     this.stage.style.setProperty("--height", `${height}px`);
     this.actors.draw(actors, selection.actor, mode);
-    this.packets.draw(reel, time, rate, actors, selection.message);
+    const pinned = selection.time === time ? reel.byNumber.get(selection.message) : undefined;
+    this.packets.draw(reel, time, rate, actors, selection.message, pinned);
     this.tables.draw(reel.rowsAt(time));
-    setText(this.legend, legend);
+    setText(this.legend, details ? `${legend} ${notice}`.trim() : legend);
     if (stop && time >= end) this.say(mode === "watching" ? stop.headline : `${stop.headline} ${WAYS_OUT[stop.kind]}`, undefined, "stopped");
+    else if (pinned && details) this.describe(reel, pinned, time);
     else this.narrate(reel, time, rate === 0, opening);
+  }
+
+  /**
+   * Show the cursor's message, and the sentences of that same moment.
+   * @type {(reel: Reel, flight: Flight, time: number) => void}
+   */
+  describe(reel, flight, time) {
+    const sentences = reel.sentencesAt(time).filter(([when]) => when === time), fate = flight.isLost && time >= (flight.ended ?? 0) ? " (lost)" : "";
+    this.say([`${reel.routeOf(flight)}: ${flight.label.description}${fate}`, ...sentences.map(([, text]) => text)].map(asSentence).join(" "), undefined, sentences.at(-1)?.[2] ?? "");
   }
 
   /**
@@ -64,7 +84,7 @@ export class Scene {
       const more = others.length ? ` (and ${others.length} more)` : "";
       this.say(`${reel.routeOf(flight)}: ${flight.label.description}${more}`, flight.sent, "");
     } else if (last) {
-      const words = sentences.map(([, text]) => (/[.?]$/.test(text) ? text : `${text}.`)).join(" ");
+      const words = sentences.map(([, text]) => asSentence(text)).join(" ");
       this.say(words, last[0], sentences.some(([, , look]) => look === "goal") ? "goal" : last[2]);
     } else this.say(opening, undefined, "");
   }

@@ -1,13 +1,15 @@
-// A whole screen: the controls of time, the scene, and the panels below it. It plays a recording, and leaves moves to its owner.
+// A whole screen: the controls of time, the views, the code, and the one cursor that they share. It leaves moves to its owner.
 /** @import { Selection } from "./scene.js" */
-/** @import { Flight, Inspection, Move, Recording } from "./types.js" */
+/** @import { Cursor, Details, Flight, Move, OpenLine, Recording } from "./types.js" */
+import { CodePanel } from "./code_panel.js";
 import { formatTime, make, makeButton, setAttributes, setEnabled, setText } from "./html.js";
-import { Inspector } from "./inspector.js";
-import { MessageList } from "./message_list.js";
+import { MessageBar } from "./message_bar.js";
 import { Playhead, SPEEDS } from "./playhead.js";
-import { Reel } from "./reel.js";
+import { Reel, cursorAtEnd } from "./reel.js";
 import { Scene } from "./scene.js";
+import { Tabs } from "./tabs.js";
 import { Timeline } from "./timeline.js";
+import { Views } from "./views.js";
 
 const LOOK_AHEAD = 15e6; // microseconds in which Next event searches
 const NOTHING = { actor: "", message: -1 };
@@ -23,44 +25,53 @@ const NOTHING = { actor: "", message: -1 };
  */
 
 export class Screen {
-  /** @param {Owner} [owner] */
-  constructor(owner) {
+  /**
+   * @param {Owner} [owner]
+   * @param {OpenLine} [openLine]
+   */
+  constructor(owner, openLine) {
     this.owner = owner;
     this.isLive = false; // whether the player can make moves
+    this.isRun = false; // whether the recording is a test's run, and not a game
     this.playhead = new Playhead(() => this.draw());
     /** @type {Selection} */
     this.selection = NOTHING;
-    /** @type {Inspection | string} The selected node's state, or a sentence in its place. */
-    this.inspection = "";
+    /** @type {Details | string} The recording's details, or a sentence in their place. */
+    this.details = "";
+    /** @type {{code: string, fields: string}} Sentences in the place of parts that those details lack. */
+    this.missing = { code: "", fields: "" };
     /** @type {Promise<unknown>} */
     this.lastAction = Promise.resolve();
+    const redraw = () => this.draw(), moveTo = (/** @type {Cursor} */ cursor) => this.moveTo(cursor);
     this.scene = new Scene({
-      selectActor: (actor) => this.select(actor === this.selection.actor ? NOTHING : { ...NOTHING, actor }),
-      selectMessage: ({ number }) => {
-        this.playhead.glide = undefined; // so that time stops where the message is
-        this.playhead.pause();
-        this.select({ ...NOTHING, message: number });
-      },
+      selectActor: (actor) => this.select(actor === this.selection.actor && !this.isRun ? NOTHING : { ...NOTHING, actor }),
+      selectMessage: (flight) => this.selectMessage(flight),
       move: (choose, needsPicture) => this.inTurn(async () => {
         if (needsPicture) await owner?.extend(0);
         owner?.move(choose());
       }),
-      redraw: () => this.draw(),
+      redraw,
     });
-    this.inspector = new Inspector({ close: () => this.deselect(), moveMessage: (verb) => this.moveMessage(verb) });
-    this.list = new MessageList(() => this.draw());
-    this.timeline = new Timeline((time) => this.playhead.seek(Math.min(time, this.playhead.horizon)));
+    this.tabs = new Tabs(["Stage", "Sequence", "Log"], redraw);
+    this.views = new Views(moveTo);
+    this.code = new CodePanel({ seek: moveTo, redraw, openLine });
+    this.messageBar = new MessageBar({ close: () => this.deselect(), moveMessage: (verb) => this.moveMessage(verb) });
+    this.timeline = new Timeline((time) => this.playhead.seek(Math.min(time, this.playhead.horizon)), () => this.goToViolation());
+    this.back = setAttributes(makeButton("◂", () => this.step(-1)), { "aria-label": "Previous event", title: "Previous event (←)" });
     this.runButton = makeButton("Run", () => this.toggle(), "play-button play-run");
-    this.next = makeButton("Next event", () => this.inTurn(() => this.nextEvent()));
+    this.next = setAttributes(makeButton("Next event", () => this.step(1)), { "aria-label": "Next event", title: "Next event (→)" });
     this.second = makeButton("+1 s", () => this.inTurn(() => this.nextSecond()));
     this.clock = make("span", "play-clock");
-    const controls = make("div", "play-controls", this.runButton, this.next, this.second, this.speedMenu(), this.timeline.element, this.clock);
-    this.night = setAttributes(make("div", "play-night", controls, ...this.scene.elements), { tabindex: -1 });
+    const controls = make("div", "play-controls", this.back, this.runButton, this.next, this.second, this.speedMenu(), this.timeline.element, this.clock);
+    this.night = setAttributes(make("div", "play-night", controls, this.scene.element), { tabindex: -1 });
     this.report = make("div", "play-failure");
     /** @type {string | undefined} */
     this.reported = undefined;
-    this.element = make("div", "play tex2jax_ignore mathjax_ignore", this.night, this.inspector.element, this.report, this.list.element);
-    setAttributes(this.element, { "data-lm-suppress-shortcuts": true }).onkeydown = (event) => this.onKey(event); // JupyterLab would take the keys
+    const heading = make("div", "play-views", this.tabs.element, this.code.opener);
+    this.pictures = make("div", "play-pictures", heading, this.night, this.views.element, this.messageBar.element, this.code.fields, this.report);
+    this.element = make("div", "play tex2jax_ignore mathjax_ignore", this.pictures, this.code.element);
+    // JupyterLab would take the keys.
+    setAttributes(this.element, { "data-lm-suppress-shortcuts": true, tabindex: -1 }).onkeydown = (event) => this.onKey(event);
   }
 
   speedMenu() {
@@ -75,6 +86,65 @@ export class Screen {
     this.element.classList.remove("is-outdated");
     Object.assign(this.playhead, { reel: new Reel(recording), horizon: Math.min(horizon, recording.end) });
     this.playhead.set(time);
+  }
+
+  /**
+   * Show a test's run at its violation, or at its end if it has passed.
+   * @param {Recording} recording
+   */
+  showRun(recording) {
+    this.isRun = true;
+    this.element.classList.add("is-run");
+    this.next.textContent = "▸";
+    this.second.hidden = true;
+    this.details = recording.details ?? "";
+    this.show(recording, false, recording.details?.violation?.time ?? recording.end, recording.end);
+    this.goToViolation();
+  }
+
+  // ---- the cursor ----
+
+  /** @returns {Cursor} */
+  get cursor() {
+    const { reel, time } = this.playhead, { actor, message, time: pinnedAt, isSend } = this.selection;
+    const node = reel?.addressOf(actor) || undefined;
+    return pinnedAt === time && message >= 0 ? { time, node, message, isSend } : { time: Math.round(time), node };
+  }
+
+  /** @param {Cursor} cursor */
+  moveTo({ time, node, message = -1, isSend = false }) {
+    const { playhead } = this, { reel } = playhead;
+    if (!reel) return;
+    const actor = node ? reel.nameOf(node) : this.selection.actor, within = playhead.within(time);
+    this.selection = { actor, message, time: within, isSend: isSend || reel.byNumber.get(message)?.src === node };
+    playhead.jump(within);
+  }
+
+  goToViolation() {
+    const violation = typeof this.details === "string" ? null : this.details.violation;
+    if (violation) this.moveTo(violation);
+    if (violation && this.code.code) this.code.debugger.open();
+  }
+
+  /**
+   * Go to the next (1) or previous (-1) event of the visible view. At the end of a game's Sequence or Log, time goes on.
+   * @param {number} direction
+   */
+  step(direction) {
+    const { playhead } = this, { reel, time } = playhead;
+    if (!reel || this.views.current?.step(direction)) return;
+    if (this.isRun) this.moveTo(reel.eventBeside(this.cursor, direction) ?? { time: direction * Infinity });
+    else if (direction > 0) this.inTurn(() => this.nextEvent());
+    else playhead.seek(reel.previousStop(time));
+  }
+
+  /** @param {Flight} flight */
+  selectMessage(flight) {
+    if (this.isRun) return this.moveTo(cursorAtEnd(flight));
+    this.playhead.glide = undefined; // so that time stops where the message is
+    this.playhead.pause();
+    this.select({ ...NOTHING, message: flight.number });
+    this.messageBar.element.scrollIntoView({ block: "nearest" });
   }
 
   // ---- actions ----
@@ -130,11 +200,10 @@ export class Screen {
   select(selection) {
     this.selection = selection;
     this.draw();
-    if (selection.message >= 0) this.inspector.element.scrollIntoView({ block: "nearest" });
   }
 
   deselect() {
-    if (this.inspector.element.contains(document.activeElement)) this.night.focus({ preventScroll: true });
+    if ([this.messageBar.element, this.code.fields].some((panel) => panel.contains(document.activeElement))) this.night.focus({ preventScroll: true });
     this.select(NOTHING);
   }
 
@@ -146,24 +215,26 @@ export class Screen {
   }
 
   selectedFlight() {
-    return this.selection.message < 0 ? undefined : this.playhead.reel?.flights.find(({ number }) => number === this.selection.message);
+    return this.playhead.reel?.byNumber.get(this.selection.message);
   }
 
   /** @param {KeyboardEvent} event */
   onKey(event) {
     const { playhead } = this, { reel, time, horizon } = playhead, target = /** @type {HTMLElement} */ (event.target);
-    if (target.matches("input:not([type=range])")) return;
-    if (event.key === "Escape") return this.deselect();
-    const hasOwnKeys = target.matches("select, .play-table, .play-lines");
+    if (event.defaultPrevented || target.matches("input:not([type=range], [type=checkbox])")) return;
+    if (event.key === "Escape" && !this.isRun) return this.deselect();
+    const hasOwnKeys = target.matches("select, .play-table");
     if (!reel || hasOwnKeys || event.ctrlKey || event.metaKey || event.altKey) return;
+    const isUsed = (this.views.current === this.views.log && this.views.log?.onKey(event)) || (!this.code.element.hidden && this.code.code && this.code.debugger.onKey(event));
+    if (isUsed) return event.preventDefault();
     const ends = reel.marks.map((mark) => mark.end), { begin } = reel.recording;
     /** @type {Record<string, (() => void) | undefined>} */
     const keys = {
-      ArrowLeft: () => playhead.seek(event.shiftKey ? ends.findLast((end) => end < time) ?? begin : reel.previousStop(time)),
-      ArrowRight: () => (event.shiftKey ? playhead.seek(ends.find((end) => end > time) ?? horizon) : this.inTurn(() => this.nextEvent())),
+      ArrowLeft: () => (event.shiftKey ? playhead.seek(ends.findLast((end) => end < time) ?? begin) : this.step(-1)),
+      ArrowRight: () => (event.shiftKey ? playhead.seek(ends.find((end) => end > time) ?? horizon) : this.step(1)),
       Home: () => playhead.seek(begin),
       End: () => playhead.seek(horizon),
-      " ": target.matches("button, summary") ? undefined : () => this.toggle(),
+      " ": target.matches("button, summary, [type=checkbox]") ? undefined : () => this.toggle(),
     };
     if (!keys[event.key]) return;
     event.preventDefault();
@@ -180,30 +251,42 @@ export class Screen {
     setText(this.runButton, isRunning ? "Pause" : "Run");
     setEnabled(this.runButton, canGoOn || (Boolean(recording) && !this.isLive));
     for (const button of [this.next, this.second]) setEnabled(button, canGoOn && (this.isLive || time < horizon));
-    setText(this.clock, formatTime(time));
+    if (this.isRun) setEnabled(this.next, true); // several events can have the last time
+    setText(this.clock, formatTime(time, recording && recording.latency < 1000 ? 4 : 3));
+    this.tabs.draw(this.isLive || this.isRun ? [] : ["Sequence"]);
+    this.scene.element.hidden = this.tabs.chosen !== "Stage";
     // A running narration would keep a screen reader from saying anything else.
     setAttributes(this.scene.said, { "aria-live": isRunning ? "off" : "polite" });
     this.drawReport(stop?.report);
     if (reel) {
       const hadFocus = this.night.contains(document.activeElement);
-      const opening = isRunning ? "" : `Time is paused. Press Run or Next event${this.isLive ? ", or make a move" : ""}.`;
-      const mode = !this.isLive ? "watching" : canGoOn ? "playing" : "stopped";
-      this.scene.draw(reel, time, rate, this.selection, mode, opening);
+      const opening = isRunning || this.isRun ? "" : `Time is paused. Press Run or Next event${this.isLive ? ", or make a move" : ""}.`;
+      const mode = this.isLive && canGoOn ? "playing" : this.isLive || this.isRun ? "stopped" : "watching";
+      const selection = this.isRun && this.selection.time !== time ? { ...this.selection, message: -1 } : this.selection;
+      if (!this.scene.element.hidden) this.scene.draw(reel, time, rate, selection, mode, opening);
       this.timeline.draw(reel, time, horizon, this.isLive);
-      this.list.draw(reel, time, this.isLive);
+      this.drawCode();
+      this.views.draw(this.tabs.chosen, reel, this.details, this.cursor, this.isRun ? Infinity : horizon);
       if (hadFocus && !this.night.contains(document.activeElement)) this.night.focus({ preventScroll: true }); // its message has arrived
-    }
-    this.drawSelection(this.isLive && canGoOn);
+    } else this.drawCode();
+    this.drawMessage(this.isLive && canGoOn);
     this.owner?.onDraw();
   }
 
+  drawCode() {
+    const { code, details, isLive, isRun, missing } = this, { isRunning, glide } = this.playhead;
+    const [known, notices] = typeof details === "string" ? [null, { code: details, fields: details }] : [details.code, missing];
+    const hasCode = isRun && Boolean(known);
+    code.draw({ code: hasCode || (isLive && code.isOpen), fields: hasCode || (isLive && Boolean(this.selection.actor)), opener: isLive }, notices);
+    code.load(known);
+    code.follow(this.cursor, isRunning || Boolean(glide));
+  }
+
   /** @param {boolean} canMove */
-  drawSelection(canMove) {
-    const { reel, time } = this.playhead, flight = this.selectedFlight();
-    const actor = this.isLive ? reel?.actorsAt(time).find(({ id }) => id === this.selection.actor) : undefined;
-    if (actor) this.inspector.drawNode(actor, this.inspection, time);
-    else if (reel && flight) this.inspector.drawMessage(flight, reel, time, canMove);
-    this.inspector.element.hidden = !(actor || flight);
+  drawMessage(canMove) {
+    const { reel, time } = this.playhead, flight = this.isRun ? undefined : this.selectedFlight();
+    if (reel && flight) this.messageBar.draw(flight, reel, time, canMove);
+    this.messageBar.element.hidden = !flight;
   }
 
   /** @param {string | undefined} html failure.py has escaped the program's text in it. */

@@ -1,13 +1,17 @@
-// The slider through a game's time, with a mark for each move.
+// The slider through time, with a mark for each move of a game, and one for a test's violation.
 /** @import { Reel } from "./reel.js" */
 import { formatTime, make, makeButton, setAttributes } from "./html.js";
 
 const LENGTHS = [1, 2, 4, 8, 15, 30, 60, 90].map((seconds) => seconds * 1e6); // of a live game's timeline, whose marks should rarely shift
 
 export class Timeline {
-  /** @param {(time: number) => void} seek */
-  constructor(seek) {
+  /**
+   * @param {(time: number) => void} seek
+   * @param {() => void} goToViolation
+   */
+  constructor(seek, goToViolation) {
     this.seek = seek;
+    this.violation = setAttributes(makeButton("✗", goToViolation, "play-violation"), { title: "Go to the failure", "aria-label": "Go to the failure" });
     this.slider = setAttributes(make("input"), { type: "range", "aria-label": "Time", title: "Arrow keys step through the events, and with Shift through the moves." });
     this.slider.oninput = () => seek(this.slider.valueAsNumber);
     this.marks = make("div", "play-marks");
@@ -30,5 +34,9 @@ export class Timeline {
       button.style.left = percent(mark.begin);
       return setAttributes(button, { title, "aria-label": title, tabindex: -1 });
     }));
+    const violation = reel.recording.details?.violation;
+    if (!violation) return;
+    this.violation.style.left = percent(Math.max(min, Math.min(violation.time, max)));
+    this.marks.append(this.violation);
   }
 }

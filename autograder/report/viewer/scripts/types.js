@@ -1,4 +1,4 @@
-// The data that the stage reads. recording.py, picture.py and inspection.py describe the fields. Times are in microseconds.
+// The data that the viewer reads. recording.py, picture.py and details.py describe the fields. Times are in microseconds.
 
 /** @typedef {(string | number | null)[]} Move */
 /** @typedef {Record<string, number | boolean>} Options */
@@ -34,17 +34,41 @@
  * @property {Track<Actor>[]} actors
  * @property {Track<Row>[]} rows
  * @property {Label[]} labels
- * @property {[string, string, string, number, number, number | null, boolean, boolean, number[]][]} flights
+ * @property {[string, string, string, number, number, number | null, boolean, boolean, number[], number][]} flights
  * @property {[number, string, string][]} narration
  * @property {[number, string, string][]} prints
  * @property {Goal[]} goals
  * @property {{kind: string, headline: string, report: string} | null} stop
+ * @property {Details | null} [details]
  */
 /**
  * @typedef {{number: number, src: string, dest: string, type: string, label: Label, sent: number, ended: number | null,
- *   isLost: boolean, isRoutine: boolean, holds: number[]}} Flight
+ *   duration: number, isLost: boolean, isRoutine: boolean, holds: number[]}} Flight
  */
-/** @typedef {{fields: [string, Track<string>][], timers: [string, Track<number>][], notice: string}} Inspection */
+/**
+ * @typedef {object} Cursor
+ * @property {number} time
+ * @property {string} [node] The address of the selected node.
+ * @property {number} [message] The number of a message in the trace, or -1.
+ * @property {boolean} [isSend] Whether the event is that message's sending rather than its handling.
+ */
+/**
+ * @typedef {object} Drawing See diagram_data.py.
+ * @property {string} title
+ * @property {{id: string, name: string}[]} lanes
+ * @property {[number, number, number, number, string, string, string, string, string, string, [number, string][]?, number?][]} rows
+ * @property {[number, number, number, string, string, string][]} spans
+ * @property {number[]} open
+ * @property {string[]} folds
+ * @property {{name: string, lanes: number[], cells: unknown[]}} [board]
+ * @property {{lane: number, label: string, versions: [number, string][]}[]} [fields]
+ */
+/**
+ * @typedef {{columns: string[], groups: Record<string, string>, notice: string, delay: number[], node: string[], column: number[],
+ *   kind: string[], text: string[], message: number[]}} LogTable See table.py.
+ */
+/** @typedef {{drawing: Drawing, legend: string, log: LogTable | null, code: any, violation: Cursor | null}} Details */
+/** @typedef {(file: string, line: number) => void} OpenLine Show a line in the editor beside the viewer. */
 /** @typedef {{name: string, text: string}} GameFile */
 
 /**
@@ -57,7 +81,7 @@
  */
 /**
  * @typedef {{lab: string, seed: number, options: Options, moves: Move[], until: number,
- *   wants: "recording" | "demonstration" | "fields" | "test" | "page", subject: string}} Question A `Question` of replay.py.
+ *   wants: "recording" | "demonstration" | "details" | "test" | "page", subject: string}} Question A `Question` of replay.py.
  */
 /**
  * @typedef {object} Host The front end around a playable stage.
@@ -71,6 +95,7 @@
  * @property {(goal: string) => Promise<Recording | undefined>} example Resolve to a recording of our solution. "" is no goal.
  * @property {string} [howToStart] The steps that the game needs, in a sentence for a student who sees that recording.
  * @property {(element: HTMLElement) => void} [addLinks] Turn the locations in a failure's report into links.
+ * @property {OpenLine} [openLine]
  */
 
 export {};

@@ -9,11 +9,11 @@ import { Screen } from "./screen.js";
  */
 export function showRecording(container, recording, { label = "", plays = false } = {}) {
   const screen = new Screen();
-  if (label) screen.element.prepend(make("div", "play-label", label));
+  if (label) screen.pictures.prepend(make("div", "play-label", label));
   container.replaceChildren(screen.element);
   screen.show(recording, false, recording.begin, recording.end);
   if (plays && !prefersStillness()) screen.run();
   new IntersectionObserver((changes) => {
     screen.playhead.isWaiting = screen.playhead.isRunning && !changes[changes.length - 1].isIntersecting;
-  }).observe(screen.scene.stage);
+  }).observe(screen.night);
 }

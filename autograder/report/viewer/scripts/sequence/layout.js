@@ -1,12 +1,20 @@
-// The positions of everything in a diagram, by the rules of layout.py. html.py joins the scripts in one scope.
-const TIME_WIDTH = 64, MARGIN = 8, CHAR_WIDTH = 7.23, LINE_HEIGHT = 15, ROW_PADDING = 9, CELL_HEIGHT = 18, BOX_GAP = 4; // pixels
-const NARROW_WIDTH = 520, LINE_NUMBER_WIDTH = 30, MIN_LANE_GAP = 14, MAX_LANE_GAP = 600, LABEL_WIDTH = 460, SYMBOL_ROOM = 16;
+// The positions of everything in a diagram, by the rules of layout.py. Lengths are in pixels.
+import { countUntil } from "../html.js";
+
+export const TIME_WIDTH = 64;
+export const MARGIN = 8;
+export const CHAR_WIDTH = 7.23;
+export const LINE_HEIGHT = 15;
+export const CELL_HEIGHT = 18;
+export const BOX_GAP = 4;
+export const MIN_LANE_GAP = 14;
+const ROW_PADDING = 9, NARROW_WIDTH = 520, LINE_NUMBER_WIDTH = 30, MAX_LANE_GAP = 600, LABEL_WIDTH = 460, SYMBOL_ROOM = 16;
 const MAX_LINES = 12, WRAP_SLACK = 5;
 
-const clamp = (least, value, most) => Math.min(Math.max(value, least), most);
+export const clamp = (least, value, most) => Math.min(Math.max(value, least), most);
 
 // Return the board lines that are visible at a row.
-const linesAt = (board, row) => board.views[lastAtOrBefore(board.views, 0, row)]?.[1] ?? [];
+export const linesAt = (board, row) => board.views[countUntil(board.views, row, ([first]) => first) - 1]?.[1] ?? [];
 
 // Break lines as Python's textwrap does.
 function wrap(words, characters) {
@@ -33,9 +41,9 @@ function makeLabel(words, room, y) {
   return { lines, y, width: longest(lines) * CHAR_WIDTH, bottom: y + LINE_HEIGHT * lines.length };
 }
 
-class Layout {
+export class Layout {
   // `shown` lists the displayed rows as `{ row, fold }`, where `fold` is the label of hidden events.
-  constructor(data, shown, width, scale) {
+  constructor(data, shown, width) {
     const { rows } = data, used = new Set(data.board?.lanes);
     for (const item of shown) if (!item.fold) for (const lane of [rows[item.row].src, rows[item.row].dest]) if (lane >= 0) used.add(lane);
     this.width = width;
@@ -43,7 +51,7 @@ class Layout {
     this.apart = clamp(MIN_LANE_GAP, (width - this.text) / Math.max(used.size, 1), MAX_LANE_GAP);
     this.lanes = new Map([...used].sort((a, b) => a - b).map((lane, place) => [lane, this.text + this.apart * (place + 0.5)]));
     this.items = shown;
-    this.items = scale ? this.timed(rows, scale) : this.ordered(data);
+    this.items = this.ordered(data);
     this.height = (this.items.at(-1)?.end ?? BOX_GAP) + ROW_PADDING;
   }
 
@@ -56,21 +64,6 @@ class Layout {
       const placed = this.place(item, rows[item.row], end), lines = !item.fold && board?.rows.includes(item.row) ? linesAt(board, item.row) : [];
       end = placed.bottom + (lines.length ? CELL_HEIGHT * lines.length + ROW_PADDING : 0) + (withSpanLabel.has(index) ? LINE_HEIGHT : 0);
       return { ...placed, board: lines, end };
-    });
-  }
-
-  // Space the rows by time. A row has no labels if they would overlap the previous ones.
-  timed(rows, scale) {
-    const items = this.items.filter((item) => !item.fold), first = rows[items[0]?.row]?.at;
-    const length = Math.max(rows[items.at(-1)?.row]?.at - first, 1);
-    let free = 0, start;
-    return items.map((item) => {
-      const row = rows[item.row], above = this.place(item, row, 0).y;
-      start ??= BOX_GAP + above;
-      const y = start + ((row.at - first) / length) * scale;
-      const placed = y - above < free ? { ...item, labels: [], y, top: y - 6, bottom: y + 6 } : this.place(item, row, y - above);
-      free = Math.max(free, placed.bottom);
-      return { ...placed, board: [], end: free };
     });
   }
 
@@ -103,7 +96,7 @@ class Layout {
     return label.lines.length > 2 ? null : { ...label, x: isRight ? x + SYMBOL_ROOM : x - SYMBOL_ROOM - label.width };
   }
 
-  item(row) { return Math.max(lastAtOrBefore(this.items, "row", row), 0); }
+  item(row) { return Math.max(countUntil(this.items, row, (item) => item.row) - 1, 0); }
 
   y(row) { return this.items[this.item(row)]?.y ?? 0; }
 }

@@ -1,5 +1,8 @@
 // The shapes of a diagram, as svg.py draws them. Text from a run is untrusted, so it is inserted only as text nodes.
-const MAX_CELL_WIDTH = 90, MAX_TAIL_WIDTH = 40, MAX_LINE_NAME = 7; // pixels, pixels, characters
+import { CELL_HEIGHT, CHAR_WIDTH, LINE_HEIGHT, MARGIN, TIME_WIDTH } from "./layout.js";
+
+export const MAX_CELL_WIDTH = 90; // pixels
+const MAX_TAIL_WIDTH = 40, MAX_LINE_NAME = 7; // pixels, characters
 const LOST_FRACTION = 0.7;
 const SPAN_WIDTHS = { operation: 9, holds: 3, band: 17, reign: 17, term: 5 };
 const SYMBOLS = {
@@ -10,7 +13,7 @@ const SYMBOLS = {
 
 const fixed = (number) => number.toFixed(1);
 
-function svgElement(name, attributes = {}, ...children) {
+export function svgElement(name, attributes = {}, ...children) {
   const element = document.createElementNS("http://www.w3.org/2000/svg", name);
   for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
   element.append(...children);
@@ -18,9 +21,9 @@ function svgElement(name, attributes = {}, ...children) {
 }
 
 const path = (d, look) => svgElement("path", look ? { class: look, d } : { d });
-const text = (x, y, content, look) => svgElement("text", { ...(look && { class: look }), x: fixed(x), y: fixed(y) }, content);
+export const text = (x, y, content, look) => svgElement("text", { ...(look && { class: look }), x: fixed(x), y: fixed(y) }, content);
 
-const SHAPES = {
+export const SHAPES = {
   strip: (item, layout, look) => path(`M0 ${fixed(item.top)}H${layout.width}V${fixed(item.bottom)}H0z`, look),
 
   lanes: (layout) => [...layout.lanes.values()].map((x) => path(`M${fixed(x)} 0V${fixed(layout.height)}`, "life")),

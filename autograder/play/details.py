@@ -1,0 +1,38 @@
+"""The details of a game: its Sequence, and the fields and code of the nodes that the player looks at."""
+
+from __future__ import annotations
+
+from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.state_log import StateLog
+from autograder.report.diagram_input import Scene
+from autograder.report.events.lanes import readable_names
+from autograder.report.render.diagram_data import build_drawing
+from autograder.report.render.html import render_legend
+from autograder.report.viewer.code import code_of
+from autograder.report.viewer.details import Details, violation_of
+from autograder.report.viewer.recording import Recording
+
+ALL = "*"
+
+
+def state_log_for(subject: str) -> StateLog | None:
+    """Return the log for the code of `ALL` nodes, for the fields of one, or for "" none."""
+    return StateLog(only=None if subject == ALL else subject) if subject else None
+
+
+def details_of(recording: Recording, outcome: Outcome, log: StateLog | None) -> Details:
+    """Return the details of a replay. The Sequence folds only the routine messages."""
+    scene = Scene(
+        title=recording.title, seen=outcome.seen, verdict=outcome.verdict, failure=outcome.failure,
+        events=outcome.trace.events, operations=[*outcome.history], evidence=outcome.evidence,
+        names=readable_names(outcome.trace.names), errors=outcome.trace.errors,
+        states=log.states if log else None,
+    )  # fmt: skip
+    routine = {flight.message for flight in recording.flights if flight.is_routine}
+    drawing = build_drawing(scene, is_folded=routine.__contains__)
+    return Details(
+        drawing=drawing,
+        legend=render_legend(drawing),
+        code=code_of(scene),
+        violation=violation_of(scene),
+    )

@@ -1,0 +1,146 @@
+"""A test's run as HTML: the failure in two lines, the static SVG, and the recording that replaces it.
+
+A page with figures from `run_figure` needs `ASSETS` once, at its end. If `render.html.document` builds
+the page, pass it `STYLE` and `SCRIPT` instead. A figure that is alone in such a page fills the window.
+"""
+
+from __future__ import annotations
+
+import base64
+import gzip
+import re
+import zlib
+from collections.abc import Sequence
+
+import msgspec
+
+from autograder.base.sanitize import MAX_SENTENCE, attributes, escaped, line
+from autograder.cluster.transcript import Transcript
+from autograder.report.diagram_input import Scene
+from autograder.report.render.cycle import cycle_figure
+from autograder.report.render.diagram_data import (
+    MAX_EMBEDDED_EVENTS,
+    MAX_EVENTS,
+    Drawing,
+    build_drawing,
+)
+from autograder.report.render.html import (
+    CSS,
+    document,
+    render_badge,
+    render_finding,
+    render_heading,
+    render_legend,
+    render_prose,
+)
+from autograder.report.render.svg import render_svg
+from autograder.report.viewer import scripts
+from autograder.report.viewer.code import Edits, code_of
+from autograder.report.viewer.details import Details, log_of, violation_of
+from autograder.report.viewer.observing import observe
+
+STYLE = scripts.VIEWER_STYLE
+SCRIPT = scripts.classic_script(scripts.FOLDER / "page.js")
+ASSETS = f"<style>{CSS}{STYLE}</style><script>{SCRIPT}</script>"
+
+PAGE_LOG, FIGURE_LOG = 6_000_000, 600_000  # characters of the Log, before compression
+_MAX_JSON = 1 << 27  # bytes that are read from a stored figure
+_RECORDING = re.compile(r'<script type="application/gzip" class="run-recording">([^<]*)</script>')
+_DRAWING = re.compile(r'<script type="application/json" class="run-data">([^<]*)</script>')
+
+
+def run_page(
+    lab: str,
+    scene: Scene,
+    *,
+    transcripts: Sequence[Transcript] = (),
+    finding: str = "",
+    edits: Edits | None = None,
+) -> str:
+    """Return the viewer of a run as one file that works offline.
+
+    Args:
+        lab: The lab's name, which chooses the stage's picture. Any other name gives nodes and messages.
+        scene: The run.
+        transcripts: The outcome's transcripts. Without them, the Log has no prints.
+        finding: The HTML of the failure's fields, which More unfolds. By default, the scene's.
+        edits: The lines that have changed since the test last passed.
+    """
+    figure = _figure(lab, scene, transcripts, finding, edits, is_embedded=False)
+    return document(scene.title, figure, STYLE, SCRIPT)
+
+
+def run_figure(
+    lab: str,
+    scene: Scene,
+    *,
+    transcripts: Sequence[Transcript] = (),
+    finding: str = "",
+    edits: Edits | None = None,
+) -> str:
+    """Return the viewer as a fragment, for a report with several. It keeps less of a long run."""
+    return _figure(lab, scene, transcripts, finding, edits, is_embedded=True)
+
+
+def _figure(
+    lab: str,
+    scene: Scene,
+    transcripts: Sequence[Transcript],
+    finding: str,
+    edits: Edits | None,
+    is_embedded: bool,
+) -> str:
+    drawing = build_drawing(scene, MAX_EMBEDDED_EVENTS if is_embedded else MAX_EVENTS)
+    recording = observe(lab, scene)
+    recording.details = Details(
+        drawing=drawing,
+        legend=render_legend(drawing),
+        log=log_of(scene, transcripts, FIGURE_LOG if is_embedded else PAGE_LOG),
+        code=code_of(scene, edits, is_embedded),
+        violation=violation_of(scene),
+    )
+    data = base64.b64encode(gzip.compress(msgspec.json.encode(recording), 6, mtime=0)).decode()
+    label = f"The run of {drawing.title}"
+    return (
+        f"<figure{attributes(class_='run-picture run-viewer', aria_label=label)}>"
+        f"{_header(scene, finding, is_embedded)}"
+        f'<div class="run-panes"></div><div class="run-static">{render_svg(drawing)}</div>'
+        f'<script type="application/gzip" class="run-recording">{data}</script></figure>'
+    )
+
+
+def _header(scene: Scene, finding: str, is_embedded: bool) -> str:
+    """Render the failure in two lines. `page.js` adds the buttons, and folds the rest."""
+    title, tag = line(scene.title, 120), "p" if is_embedded else "h1"
+    observed = render_prose(line(scene.headline, MAX_SENTENCE) or title)
+    name = f"<small>{escaped(title)}</small>" if scene.headline else ""
+    expected = render_prose(line(" ".join(scene.promise.split()), MAX_SENTENCE))
+    rule = render_prose(line(scene.rule, MAX_SENTENCE))
+    return (
+        f"<div{attributes(class_='run-header', data_command=scene.command)}>"
+        f'<{tag} class="run-observed">{render_badge(scene.verdict)} <b>{observed}</b> {name}</{tag}>'
+        f'<p class="run-expected"><span>{expected}</span> <cite>{rule}</cite></p>'
+        f'<div class="run-rest">{render_heading(scene.verdict, title)}{finding or render_finding(scene)}'
+        f"{cycle_figure(scene.cycle, 'dependency cycle')}</div></div>"
+    )
+
+
+class _StoredDetails(msgspec.Struct):
+    drawing: Drawing
+
+
+class _StoredRecording(msgspec.Struct):
+    details: _StoredDetails
+
+
+def drawing_in(figure: str) -> Drawing | None:
+    """Return the Sequence of a stored figure, also of an earlier release, or None if it is unreadable."""
+    try:
+        if found := _RECORDING.search(figure):
+            packed = base64.b64decode(found[1])
+            data = zlib.decompressobj(zlib.MAX_WBITS | 16).decompress(packed, _MAX_JSON)
+            return msgspec.json.decode(data, type=_StoredRecording).details.drawing
+        found = _DRAWING.search(figure)
+        return msgspec.json.decode(found[1], type=Drawing) if found else None
+    except (ValueError, msgspec.MsgspecError, zlib.error):
+        return None
