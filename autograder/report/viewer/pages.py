@@ -113,12 +113,11 @@ def _header(scene: Scene, finding: str, is_embedded: bool) -> str:
     """Render the failure in two lines. `page.js` adds the buttons, and folds the rest."""
     title, tag = line(scene.title, 120), "p" if is_embedded else "h1"
     observed = render_prose(line(scene.headline, MAX_SENTENCE) or title)
-    name = f"<small>{escaped(title)}</small>" if scene.headline else ""
     expected = render_prose(line(" ".join(scene.promise.split()), MAX_SENTENCE))
     rule = render_prose(line(scene.rule, MAX_SENTENCE))
     return (
         f"<div{attributes(class_='run-header', data_command=scene.command)}>"
-        f'<{tag} class="run-observed">{render_badge(scene.verdict)} <b>{observed}</b> {name}</{tag}>'
+        f'<{tag} class="run-observed">{render_badge(scene.verdict)} <b>{observed}</b></{tag}>'
         f'<p class="run-expected"><span>{expected}</span> <cite>{rule}</cite></p>'
         f'<div class="run-rest">{render_heading(scene.verdict, title)}{finding or render_finding(scene)}'
         f"{cycle_figure(scene.cycle, 'dependency cycle')}</div></div>"

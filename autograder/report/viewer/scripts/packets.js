@@ -8,6 +8,7 @@ const AFTERGLOW_MS = 350; // for which a message stays visible if it travels too
 const VISIBLE_MS = 100; // the shortest flight that can be followed
 const CLEARANCE = 36, LANE = 8; // pixels from a disc's center, and from the middle of the link
 const CUT_AT = 0.45, FARTHEST = 0.85; // fractions of the way, for a message that the network loses and for any that has not arrived
+const MAX_LABELS = 4; // in a test's run, whose bursts would cover the stage. In a crowd, only the cursor's or the latest messages have one.
 const PINNED = [0.15, 0.75]; // the range of fractions for the message at the cursor, which must not hide behind a disc
 
 /**
@@ -56,6 +57,8 @@ export class Packets {
     // At speed, only the last routine message of each link is drawn.
     const distinct = new Map(flights.map((flight) => [isFast(flight) && flight.isRoutine ? `${flight.src} ${flight.dest}` : flight, flight]));
     this.drawn = new Map([...distinct.values()].map((flight) => [flight, this.drawn.get(flight) ?? this.create(flight, reel)]));
+    const notable = [...this.drawn.keys()].filter((flight) => !flight.isRoutine), isCrowded = reel.recording.details && notable.length > MAX_LABELS;
+    const labeled = new Set([pinned, ...(!isCrowded ? notable : pinned ? [] : notable.slice(-2))]);
     /** @type {Map<string, number>} */
     const sharing = new Map();
     for (const [flight, { button, trail }] of this.drawn) {
@@ -68,7 +71,7 @@ export class Packets {
       const isStill = rate > 0 && !isHeld(flight, time) && (isFast(flight) || prefersStillness());
       const [x, y] = along(isStill && !isLost ? 0.5 : progress), [x1, y1] = along(0), [x2, y2] = isStill && !isLost ? along(1) : [x, y];
       const opacity = isFast(flight) && hasEnded ? String(1 - (time - (flight.ended ?? time)) / lookBack) : "";
-      const look = `is-${flight.label.kind ?? "request"}${flight.isRoutine && flight !== pinned ? " is-routine" : ""}${isLost ? " is-lost" : ""}`;
+      const look = `is-${flight.label.kind ?? "request"}${labeled.has(flight) ? "" : " is-routine"}${isLost ? " is-lost" : ""}`;
       setAttributes(button, { class: `play-packet ${look}${isHeld(flight, time) ? " is-held" : ""}`, "aria-pressed": flight.number === selected });
       Object.assign(button.style, { transform: `translate(${x}px, ${y}px) translate(-50%, -50%)`, opacity });
       setAttributes(trail, { class: look, x1, y1, x2, y2 }).style.opacity = opacity;

@@ -97,6 +97,7 @@ export class Screen {
     this.element.classList.add("is-run");
     this.next.textContent = "▸";
     this.second.hidden = true;
+    this.tabs.element.after(make("span", "play-title", recording.details?.drawing.title ?? ""));
     this.details = recording.details ?? "";
     this.show(recording, false, recording.details?.violation?.time ?? recording.end, recording.end);
     this.goToViolation();
