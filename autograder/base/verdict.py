@@ -58,18 +58,18 @@ class RunStatus(enum.Enum):
 
 
 class Line(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A quoted line of code, or a cut if `number` is 0.
+    """A quoted line of code. In an older verdict, it is a cut if `number` is 0.
 
     Attributes:
         values: Its effects, as in "n = 2 (was 1)".
-        is_notable: Whether it changed a field, raised an exception or waited.
+        rank: Its place in the order in which lines get the rows of a report, from 0.
     """
 
     number: int
     text: str
     ran: bool
     values: str = ""
-    is_notable: bool = False
+    rank: int = 0
 
 
 class Assignment(msgspec.Struct, frozen=True):
@@ -86,17 +86,15 @@ class Function(msgspec.Struct, frozen=True, omit_defaults=True):
     Attributes:
         heading: The call in words, as in "at 0.100 s, c1 ran put in kv/clerk.py".
         focus: The line around which the function is cut, or 0 in an older verdict.
-        is_earlier: Whether the call had ended before the excerpt's first one ran.
-        is_helper: Whether it is quoted only because the excerpt's first call made it.
-        assignment: The origin of a field that the line in focus read when it raised an exception.
+        remark: A fact about the call, such as how often a stall repeated one of its lines.
+        assignment: In an older verdict, the origin of a field that the line in focus read.
     """
 
     file: str
     heading: str
     lines: tuple[Line, ...]
     focus: int = 0
-    is_earlier: bool = False
-    is_helper: bool = False
+    remark: str = ""
     assignment: Assignment | None = None
 
 

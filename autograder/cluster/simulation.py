@@ -177,7 +177,7 @@ class Simulation:
             output=OUTPUT if self.transcript is None else self.transcript.output_limit(),
             log_level=self.log_level,
             recorded=recorded_ids(member) if log and log.only in (None, member.id) else (),
-            traces_lines=log is not None and log.only is None,
+            traced=log.traced if log else (),
         )
 
     def terminate(

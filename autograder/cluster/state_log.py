@@ -7,24 +7,23 @@ from collections.abc import Callable, Iterator, Mapping
 
 from autograder.base.sanitize import line
 from autograder.cluster.disk import File
+from autograder.cluster.execution import MAX_TEXT, Visit
+from autograder.cluster.execution_log import ExecutionLog
 from autograder.cluster.member import Member
 from autograder.cluster.states import DISK, SECTIONS, Field, States, Step, Version
 from autograder.cluster.trace import Event
 from labs.node.disk import DiskOperation
-from labs.node.hosts.code_paths import MAX_FUNCTION_LINES, MAX_PATHS, MAX_SOURCE_CHARS
-from labs.node.hosts.control import Change, FieldKind, FunctionSource, Report, StepState
+from labs.node.hosts.control import Change, FieldKind, Report
 from labs.node.hosts.state_recorder import MAX_RAN
 from labs.node.hosts.state_tree import MAX_DEPTH
 from labs.node.hosts.state_values import CUT, MAX_ITEMS
 
 MAX_CLIENTS = 10  # recorded in each process
 MAX_VERSIONS = 500_000  # of all fields together
-MAX_VISITS = 1_000_000  # statements in all paths together; long effects count as several
-MAX_FUNCTIONS = 1_000
-MAX_TEXT = 300  # characters of a name, a description or a line
 MAX_FILES = 20  # on one disk
 MAX_FILE_LINES = 20  # the last ones
 _FILE_TAIL = 1 << 14  # bytes in which those lines are found
+ALWAYS = ((0, 1 << 62),)  # as the periods in which statements are recorded
 
 
 def recorded_ids(member: Member) -> tuple[str, ...]:
@@ -37,24 +36,30 @@ class StateLog:
 
     Args:
         before_step: A function to call with the index of each step that is about to run.
-        only: The ID of the one process to record, without the lines that ran, which is much faster.
+        traced: The periods in which statements are recorded, which is slow. A start always is.
+        only: The ID of the one process to record.
     """
 
     def __init__(
-        self, before_step: Callable[[int], None] | None = None, only: str | None = None
+        self,
+        before_step: Callable[[int], None] | None = None,
+        traced: tuple[tuple[int, int], ...] = ALWAYS,
+        only: str | None = None,
     ) -> None:
-        self.states, self.only = States(), only
+        self.states, self.traced, self.only = States(), traced, only
+        self._execution = ExecutionLog(self.states)
         self._before_step = before_step
         self._received: dict[str, list[int]] = {}  # the messages for each node's next step
         self._current: dict[str, int] = {}  # each node's latest step
         self._files: dict[str, dict[tuple[str, ...], str]] = {}  # as recorded, by node
         self._disk_users: set[str] = set()  # the nodes whose disk may have changed since then
         self._fields: dict[tuple[str, ...], Field] = {}  # by the path that a node reports
-        self._versions = self._visits = 0
+        self._versions = 0
         self._clean = functools.cache(functools.partial(line, limit=MAX_TEXT))
 
     def watch(self, event: Event) -> None:
-        """Note a delivered message, for `Trace.watchers`."""
+        """Note an event, for `Trace.watchers`."""
+        self._execution.watch(event)
         if event.kind == "deliver" and event.message is not None:
             self._received.setdefault(event.node, []).append(event.message.number)
 
@@ -62,11 +67,13 @@ class StateLog:
         """Record that a node is about to start, or to receive its pending input."""
         if not member.up:
             self._disk_users.add(member.id)
+            self._execution.restart(member.id)
             for id in (member.id, *recorded_ids(member)):
                 self.states.owners.setdefault(id, Field(id))
                 self.states.processes[id] = member.id
         received = self._received.pop(member.id, [])
         self._add_step(Step(member.id, now, now, received, is_start=not member.up))
+        self._execution.note_input(self._current[member.id])
         if not member.up:
             self._clear_memory(member)
         if self._before_step is not None:
@@ -82,7 +89,7 @@ class StateLog:
         if report.state is not None:
             ran = map(self._clean, report.state.ran[:MAX_RAN])
             step.ran = list(dict.fromkeys([*step.ran, *ran]))[:MAX_RAN]
-            self._add_paths(index, report.state)
+            self._execution.add(index, report, report.state)
             owners = {member.id, *recorded_ids(member)}
             for change in report.state.changes:
                 if 1 < len(change.path) <= MAX_DEPTH + 1 and change.path[0] in owners:
@@ -100,20 +107,6 @@ class StateLog:
         self._clear_memory(member, keep_fields=is_exit)
         self._record_disk(member)
 
-    def _add_paths(self, index: int, state: StepState) -> None:
-        functions = self.states.functions
-        for raw in state.sources:
-            if len(functions) < MAX_FUNCTIONS and raw.lines and raw.file == self._clean(raw.file):
-                lines = [line(each, MAX_SOURCE_CHARS) for each in raw.lines[:MAX_FUNCTION_LINES]]
-                source = FunctionSource(raw.file, raw.first, self._clean(raw.name), lines)
-                functions.setdefault((raw.file, raw.first), source)
-        for path in state.paths[-MAX_PATHS:]:
-            self._visits += sum(1 + len(each.effects) // 100 for each in path.visits)
-            if self._visits > MAX_VISITS:
-                self.states.has_all_paths = False
-            elif path.function in functions and 0 < len(path.visits) <= MAX_FUNCTION_LINES:
-                self.states.steps[index].paths.append(path)
-
     def _clear_memory(self, member: Member, keep_fields: bool = False) -> None:
         for id in {member.id, *recorded_ids(member)}:
             for path in _paths_in_memory(self.states.owners[id], (id,)):
@@ -122,6 +115,7 @@ class StateLog:
 
     def _add_step(self, step: Step) -> None:
         self._current[step.node] = len(self.states.steps)
+        step.visits.append(Visit(len(self.states.steps), 0))
         self.states.steps.append(step)
 
     def _record_disk(self, member: Member) -> None:
@@ -151,7 +145,8 @@ class StateLog:
         is_new = text != (versions[-1].text if versions else None)
         # A description stays the same if it has no room for the item that has changed.
         if is_new or (text and any(each.parent is field for each in changed[-MAX_ITEMS:])):
-            versions.append(Version(index, text, change.kind, self._clean(change.line)))
+            origin = self._execution.origin(self.states.steps[index].node, change.origin, index)
+            versions.append(Version(index, text, change.kind, self._clean(change.line), origin))
             changed.append(field)
 
     def _field(self, path: tuple[str, ...]) -> Field:

@@ -1,7 +1,6 @@
 """The recorded states of a run: every field of every node, after each step.
 
-The descriptions come from the nodes, so they are untrusted. `StateLog` has sanitized and bounded them,
-except that the effects in a path are sanitized when they are quoted.
+The descriptions come from the nodes, so they are untrusted. `StateLog` has sanitized and bounded them.
 """
 
 from __future__ import annotations
@@ -11,7 +10,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from labs.node.hosts.control import TASKS, TIMERS, CodePath, FieldKind, FunctionSource
+from autograder.cluster.execution import Execution, Visit
+from labs.node.hosts.control import TASKS, TIMERS, FieldKind
 
 DISK = "(disk)"
 SECTIONS = (TIMERS, TASKS, DISK)
@@ -25,6 +25,7 @@ class Version(NamedTuple):
     text: str | None
     kind: FieldKind
     line: str
+    origin: Visit
 
 
 @dataclass(eq=False)
@@ -94,7 +95,8 @@ class Step:
         is_start: Whether this is the node's first step after a start or a restart.
         is_down: Whether this is the end of the node's process.
         is_exit: Whether that end is an exit, after which the fields keep their last values.
-        paths: The calls that made progress in it.
+        is_traced: Whether its statements are recorded.
+        visits: Its beginning, and then those statements.
     """
 
     node: str
@@ -106,7 +108,8 @@ class Step:
     is_start: bool = False
     is_down: bool = False
     is_exit: bool = False
-    paths: list[CodePath] = field(default_factory=list)
+    is_traced: bool = True
+    visits: list[Visit] = field(default_factory=list, repr=False)
 
 
 @dataclass
@@ -118,16 +121,14 @@ class States:
         processes: The ID of the node in which each of those runs.
         steps: The steps of all nodes, in order of time.
         notice: An explanation if the recording is incomplete, or "".
-        has_all_paths: Whether the steps' paths are recorded up to the end.
-        functions: The source of the paths' functions, by file and first line.
+        execution: The student's files, and the statements behind the trace's events.
     """
 
     owners: dict[str, Field] = field(default_factory=dict)
     processes: dict[str, str] = field(default_factory=dict)
     steps: list[Step] = field(default_factory=list)
     notice: str = ""
-    has_all_paths: bool = True
-    functions: dict[tuple[str, int], FunctionSource] = field(default_factory=dict)
+    execution: Execution = field(default_factory=Execution)
 
     def step_at(self, now: int) -> int:
         """Return the last step that had begun at a time, or -1."""
@@ -170,6 +171,11 @@ class States:
 
     def _first_from(self, now: int) -> int:
         return bisect_left(self.steps, now, key=lambda step: step.begin)
+
+    def is_restart(self, step: int) -> bool:
+        """Return whether a step starts a node that has run before."""
+        node, is_start = self.steps[step].node, self.steps[step].is_start
+        return is_start and self.last_step(node, step - 1) is not None
 
     def baseline(self, step: int) -> int:
         """Return the step to compare with: the previous one, or the last before the preceding crash."""

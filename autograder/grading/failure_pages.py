@@ -29,8 +29,8 @@ from autograder.grading.progress.page_cache import MAX_PAGES, PageCache
 from autograder.grading.progress.stages import is_load_error
 from autograder.grading.sources import read_program
 from autograder.grading.suite_session import suite_session
+from autograder.report.states.edits import Edits
 from autograder.report.summary import is_stub
-from autograder.report.viewer.code import Edits
 
 PICTURES_HELP = "save the debugger's page of every failure in DIR"
 _PYTEST_CACHE = "failures"

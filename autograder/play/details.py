@@ -17,7 +17,9 @@ ALL = "*"
 
 def state_log_for(subject: str) -> StateLog | None:
     """Return the log for the code of `ALL` nodes, for the fields of one, or for "" none."""
-    return StateLog(only=None if subject == ALL else subject) if subject else None
+    if subject == ALL:
+        return StateLog()
+    return StateLog(traced=(), only=subject) if subject else None
 
 
 def details_of(recording: Recording, outcome: Outcome, log: StateLog | None) -> Details:

@@ -137,6 +137,7 @@ def inspect(question: Question, root: Path) -> Details:
 
     async def play(cluster: Cluster) -> None:
         cluster.states = log
+        cluster.trace.watchers += [log.watch] if log else []
         await run.play(cluster)
 
     with _runner(root) as runner:

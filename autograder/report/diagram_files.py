@@ -13,7 +13,7 @@ from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
 from autograder.report.page import tests_to_illustrate, with_details
 from autograder.report.render.diagram_data import MAX_EMBEDDED_EVENTS
-from autograder.report.viewer.code import Edits
+from autograder.report.states.edits import Edits
 
 
 def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:

@@ -12,9 +12,8 @@ from msgspec.structs import replace
 from autograder.base.sanitize import MAX_EVIDENCE, block
 from autograder.base.verdict import Function, Line
 
-CUT = "  ...|"  # the row that replaces omitted lines
+_CUT = "  ...|"  # the row that replaces omitted lines
 _PLACE = re.compile(r" in (\S+):([0-9]{0,9})")
-_MAJOR = re.compile(r"\(was |raised | here|took ")
 _LINE = re.compile(r"(>?) *([0-9]{1,9})\| ?(.*)")
 _VALUES = re.compile(r" +(?:\^-|->) (.*)")
 
@@ -28,10 +27,8 @@ def parse_excerpt(code: str) -> list[Function]:
             ran = bool(match[1]) or "\n>" not in code
             lines.append(Line(int(match[2]), match[3], ran))
         elif lines and (match := _VALUES.fullmatch(row)):
-            lines[-1] = replace(lines[-1], values=match[1], is_notable=bool(_MAJOR.search(row)))
-        elif functions and row == CUT:
-            lines.append(Line(0, "", False))
-        else:
+            lines[-1] = replace(lines[-1], values=match[1])
+        elif row != _CUT:
             functions.append((row, []))
     return [_parse_function(heading, tuple(lines)) for heading, lines in functions]
 
@@ -39,5 +36,4 @@ def parse_excerpt(code: str) -> list[Function]:
 def _parse_function(heading: str, lines: tuple[Line, ...]) -> Function:
     if not (place := _PLACE.search(heading)):
         return Function("", heading, lines)
-    is_earlier = heading.startswith("earlier")
-    return Function(place[1], heading[: place.end(1)], lines, int(place[2] or 0), is_earlier)
+    return Function(place[1], heading[: place.end(1)], lines, int(place[2] or 0))

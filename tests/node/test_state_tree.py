@@ -53,6 +53,12 @@ def mutate(rng, mutable):
         setattr(target, rng.choice("abc") if isinstance(target, Thing) else "item", value)
 
 
+def tree_of(root):
+    tree = StateTree()
+    tree.attach({"n1": root})
+    return tree
+
+
 def apply(tree, fields):
     tree.update("")
     fields.update((change.path, change.text) for change in tree.take())
@@ -62,7 +68,7 @@ def apply(tree, fields):
 @pytest.mark.parametrize("seed", range(20))
 def test_differences_add_up(seed):
     rng, root = random.Random(seed), Thing()
-    tree, fields, mutable = StateTree({"n1": root}), {}, [root] * 4
+    tree, fields, mutable = tree_of(root), {}, [root] * 4
     for _ in range(60):
         mutate(rng, mutable)
-        assert apply(tree, fields) == apply(StateTree({"n1": root}), {})
+        assert apply(tree, fields) == apply(tree_of(root), {})

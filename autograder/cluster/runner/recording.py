@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterator
+from bisect import bisect_right
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 
+from autograder.base.failure import Failure
 from autograder.cluster.errors import ClusterError
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.variants import Test
-from autograder.cluster.state_log import StateLog
+from autograder.cluster.state_log import ALWAYS, StateLog
 from autograder.cluster.states import States
 
+MAX_TRACED_EVENTS = 4_000  # about which the statements are recorded, in a longer run
+_LEAD = 10_000  # microseconds before a moment that are always among them
+_AFTER = 5  # one in this many of them follows the moment of interest
 DIFFERS = (
     "The replay that records state ran differently. The program may depend on object addresses "
     "or garbage collection, or be close to a limit."
@@ -27,6 +32,7 @@ def with_states(
     outcome: Outcome,
     plan: Plan | None = None,
     before_step: Callable[[int], None] | None = None,
+    around: Sequence[int] | None = (),
 ) -> Outcome:
     """Return an outcome with the states of its last cluster, or with a notice of why it has none.
 
@@ -39,10 +45,14 @@ def with_states(
         outcome: Its outcome.
         plan: Its plan, if it was minimized.
         before_step: See `StateLog`.
+        around: The times near which a long run's statements are recorded, or None to record all. By
+            default, they are those of the failure.
     """
     if runner.settings.clock != "virtual":
         return replace(outcome, states=States(notice="State is recorded only in virtual time."))
     log = StateLog(before_step)
+    log = StateLog(before_step, ALWAYS if around is None else _periods(outcome, around))
+    hook, sys.breakpointhook = sys.breakpointhook, lambda *args, **options: None
     try:
         with without_breakpoints():
             again = runner.replay(test, outcome, plan, log)
@@ -65,6 +75,31 @@ def without_breakpoints() -> Iterator[None]:
         yield
     finally:
         sys.breakpointhook = hook
+
+
+def _periods(outcome: Outcome, around: Sequence[int]) -> tuple[tuple[int, int], ...]:
+    """Return periods around some times, which together have about `MAX_TRACED_EVENTS` events."""
+    times = sorted(event.now for event in outcome.trace.events)
+    if outcome.events <= MAX_TRACED_EVENTS or not times:
+        return ALWAYS
+    moments = {*around} or _moments(outcome.failure, times[-1])
+    count = len(times) * MAX_TRACED_EVENTS // outcome.events // len(moments) + 1
+    periods = []
+    for moment in sorted(moments):
+        last = min(bisect_right(times, moment) + count // _AFTER, len(times))
+        begin = times[last - count] if last > count else 0
+        periods.append(
+            (min(begin, moment - _LEAD), times[last] if last < len(times) else ALWAYS[0][1])
+        )
+    return tuple(periods)
+
+
+def _moments(failure: Failure | None, end: int) -> set[int]:
+    if failure is None:
+        return {end}
+    raised = filter(None, [failure.traceback, *failure.failed_tasks[:1]])
+    moments = {each.time for each in failure.rejected[:2]} | {each.time for each in raised}
+    return moments | {end if failure.moment is None else failure.moment}
 
 
 def _course(outcome: Outcome) -> list[tuple[int, str, str, str]]:

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.wording import join_names
 from autograder.grading.sources import parse
-from autograder.report.viewer.code import Edits
+from autograder.report.states.edits import Edits
 
 Files = Mapping[str, str]  # texts by names such as "raft/log.py"
 PASSED_BEFORE = "This test passed before this edit:"

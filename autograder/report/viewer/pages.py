@@ -14,7 +14,7 @@ from collections.abc import Sequence
 
 import msgspec
 
-from autograder.base.sanitize import MAX_SENTENCE, attributes, escaped, line
+from autograder.base.sanitize import MAX_SENTENCE, attributes, line
 from autograder.cluster.transcript import Transcript
 from autograder.report.diagram_input import Scene
 from autograder.report.render.cycle import cycle_figure
@@ -34,8 +34,9 @@ from autograder.report.render.html import (
     render_prose,
 )
 from autograder.report.render.svg import render_svg
+from autograder.report.states.edits import Edits
 from autograder.report.viewer import scripts
-from autograder.report.viewer.code import Edits, code_of
+from autograder.report.viewer.code import code_of
 from autograder.report.viewer.details import Details, log_of, violation_of
 from autograder.report.viewer.observing import observe
 

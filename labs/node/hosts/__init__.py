@@ -16,9 +16,9 @@ A node reports an unretrieved exception as soon as it is idle, so that a later c
 and withdraws it if the program retrieves it (`failed_tasks`). With each exception, it sends the frames in
 the program as data (`tracebacks`), and a fact such as the keys that a dictionary has (`exception_hints`).
 
-`state_recorder` records attributes, but no local or global variables. It looks for changes after each
-line that stores an attribute or item, or names a method such as `append`. A change that a library makes
-under another name has no line, or that of the next such line. A constructor's changes have no line,
-because its object cannot be reached yet; the step names the functions instead. The recorder also keeps
-the `statements` that each call runs (`code_paths`), which failure reports quote.
+`state_recorder` records attributes. It looks for changes after each line that stores an attribute or
+item, or names a method such as `append`. A change that a library makes under another name has no line,
+or that of the next such line. A constructor's object cannot be reached yet, so its fields are traced to
+the last statement that assigned them. `call_recorder` keeps the `statements` in the order in which they
+ran, with the values that they read (`read_values`) and the `causes` of calls and messages.
 """

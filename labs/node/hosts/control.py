@@ -175,68 +175,135 @@ class Change(msgspec.Struct, array_like=True):
     """A field's new description, or None if the field is gone.
 
     `path` begins with the ID of a node or client. `line` is the location and source of the line that
-    made the change, if it is known.
+    made the change, if it is known. `origin` is the number of that statement, or else of the step.
     """
 
     path: tuple[str, ...]
     text: str | None
     kind: FieldKind = FieldKind.VALUE
     line: str = ""
+    origin: int = 0
 
 
-class FunctionSource(msgspec.Struct, array_like=True):
-    """A function of the program. Its lines start at number `first`, and are dedented to the `def`."""
+class SourceFile(msgspec.Struct, array_like=True):
+    """A file of the program."""
 
-    file: str
-    first: int
     name: str
     lines: list[str]
 
 
-class Visit(msgspec.Struct, array_like=True, frozen=True):
-    """A statement's first and last line, how often a call ran it, and its effects the last time.
-
-    `effects` is for display. The flags tell whether the statement raised an exception, returned a value,
-    replaced a field's value, or took a noticeable time.
-    """
-
-    first: int
-    last: int
-    times: int
-    effects: str
-    has_raised: bool = False
-    has_returned: bool = False
-    has_changed: bool = False
-    has_waited: bool = False
-
-
-class CodePath(msgspec.Struct, array_like=True):
-    """The code that one call of a function has run so far.
+class CallStart(msgspec.Struct, array_like=True):
+    """A call of one of the program's functions. Numbers identify things until the node restarts.
 
     Attributes:
-        call: A number that identifies the call until the node restarts.
+        number: The call's number.
+        file: The name of a `SourceFile`.
+        name: The function's name.
+        first: The line of its `def`.
+        last: Its last line.
+        cause: The number of the statement that made or scheduled the call, or of the message for it.
+        is_nested: Whether that statement is still running.
         invocation: The number of the `Invocation` that its task belongs to.
-        function: The file and first line of a `FunctionSource`.
-        visits: The statements, in the order in which they last ran.
-        is_over: Whether the call has ended. Otherwise it is at its last statement.
-        caller: The number and line of the call that made this one, if that is recorded.
     """
 
+    number: int
+    file: str
+    name: str
+    first: int
+    last: int
+    cause: int = 0
+    is_nested: bool = False
+    invocation: int | None = None
+
+
+class Value(msgspec.Struct, array_like=True, gc=False):
+    """The description of a variable or a field.
+
+    Attributes:
+        name: The expression, without `self`.
+        text: The value, or None for a field that was removed.
+        origin: The number of the statement, call or step that the value came from. For a change, that
+            is the origin of the old value.
+        old: The value that a change has replaced.
+    """
+
+    name: str
+    text: str | None
+    origin: int = 0
+    old: str | None = None
+
+
+class Ending(enum.IntEnum):
+    """The way in which a statement ended."""
+
+    DONE = 0
+    TRUE = 1  # a condition
+    FALSE = 2  # a condition, or a loop without a further item
+    RETURNED = 3
+    RAISED = 4
+    WAITS = 5
+
+
+class Visit(msgspec.Struct, array_like=True, gc=False):
+    """One run of a statement, until it ends or waits. After a wait, it gets another visit.
+
+    Attributes:
+        number: Its number.
+        call: The number of its `CallStart`.
+        first: The statement's first line.
+        last: Its last line, or that of its header.
+        waker: If it `resumes`, the number of the message or the statement that ended the wait.
+        read: The values that it read.
+        bound: The variables that it bound.
+        changed: The fields that it changed.
+        result: The value that it returned, or the class of its exception.
+        is_last: Whether the call ended here.
+    """
+
+    number: int
     call: int
-    invocation: int | None
-    function: tuple[str, int]
-    visits: list[Visit]
-    is_over: bool
-    caller: tuple[int, int] | None = None
+    first: int
+    last: int
+    waker: int = 0
+    resumes: bool = False
+    read: list[Value] = []
+    bound: list[Value] = []
+    changed: list[Value] = []
+    ending: Ending = Ending.DONE
+    result: str = ""
+    is_last: bool = False
 
 
 class StepState(msgspec.Struct, array_like=True):
-    """The program's code that ran since the last report, and the changes to its state."""
+    """The program's code that ran since the last report, and the changes to its state.
+
+    Attributes:
+        ran: The handlers and tasks, each with its location.
+        changes: The changes to the fields.
+        number: The number of the step.
+        is_traced: Whether the step's statements are recorded.
+        sources: The files that have not been reported before.
+        calls: The calls that have not been reported before.
+        visits: The statements, in the order in which they began.
+        inputs: The number of each delivered message, and its position in `Resume.messages`.
+        senders: The cause of each message in `Report.sent`.
+        responders: The cause of each of `Report.responses`.
+        tellers: The cause of each note of the kind `TOLD`.
+        current: The cause of `Report.waits`.
+    """
 
     ran: list[str]
     changes: list[Change]
-    paths: list[CodePath] = []
-    sources: list[FunctionSource] = []
+    number: int = 0
+    is_traced: bool = True
+    sources: list[SourceFile] = []
+    calls: list[CallStart] = []
+    visits: list[Visit] = []
+    inputs: list[tuple[int, int]] = []
+    senders: list[int] = []
+    responders: list[int] = []
+    tellers: list[int] = []
+    current: int = 0
 
 
 Waits = int | None | Sleep | FileOperation | DiskOperation | Ended
@@ -344,7 +411,8 @@ class Start(msgspec.Struct):
     output: int = OUTPUT  # characters that the node may print to each stream
     log_level: int | None = None  # the initial level of `logging`, if not Python's default
     recorded: tuple[str, ...] = ()  # to record the state: the ID of the node, or of its sessions
-    traces_lines: bool = True  # whether that record includes the lines that ran
+    # The periods in which that record includes the statements that ran. It does for every start.
+    traced: tuple[tuple[int, int], ...] = ()
 
 
 _OUT_OF_MEMORY = (errno.ENOMEM, errno.ENOBUFS)  # the other end is still open after these errors

@@ -83,6 +83,8 @@ class Process:
         """Buffer a message for the next report."""
         self.sent.append(msgspec.Raw(line))
         self.asked.append(current_invocation.get())
+        if self.recorder is not None:
+            self.recorder.state.senders.append(self.recorder.causes.current)
 
     def perform(self, operation: DiskOperation) -> DiskAnswer:
         """Ask the cluster to execute an operation on this node's disk."""
@@ -97,6 +99,8 @@ class Process:
     def respond(self, response: Response) -> None:
         """Buffer an invocation's result for the next report."""
         self.responses.append(response)
+        if self.recorder is not None:
+            self.recorder.state.responders.append(self.recorder.causes.current)
 
     def frames_of(self, error: RPCError) -> tuple[Frame, ...]:
         """Return the frames of an operation's error. Such errors are common, so this has a cache."""
@@ -118,8 +122,9 @@ class Process:
         Each delivery is made as `call(function, item)`, so the caller decides when it runs.
         """
         self.jump = resume.jump
-        for message in resume.messages:
-            call(node._wiring.receive, message)
+        receive, recorder = node._wiring.receive, self.recorder
+        for position, message in enumerate(resume.messages):
+            call(recorder.causes.receiver(receive, position) if recorder else receive, message)
         if self.sessions is not None:
             for invocation in resume.invocations:
                 call(self.sessions.invoke, invocation)
@@ -131,6 +136,8 @@ class Process:
     def add_note(self, note: Note) -> None:
         """Buffer a finished log entry. A host in real time sends it at once."""
         self.notes.append(note)
+        if self.recorder is not None and note.kind == control.TOLD:
+            self.recorder.state.tellers.append(self.recorder.causes.current)
 
     def report(self, problem: BaseException) -> None:
         """Log an exception: `RPCError` and `SystemExit` as warnings, and any other as a fault."""

@@ -14,16 +14,19 @@ import linecache
 import os
 import sys
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from types import CodeType, FrameType
 from typing import Any, cast
 
-from labs.node.hosts.code_paths import MAX_SOURCE_CHARS, Call, CodePaths
+from labs.node.hosts.call_recorder import MAX_SOURCE_CHARS, Call, CallRecorder
+from labs.node.hosts.causes import Causes
 from labs.node.hosts.control import TASKS, TIMERS, Change, FieldKind, StepState
 from labs.node.hosts.error_reports import LIBRARY_DIR, STDLIB_DIR, Roots
+from labs.node.hosts.read_values import ValueReader
 from labs.node.hosts.state_tree import StateTree
 from labs.node.hosts.state_values import CUT, JOURNALS, forget_forms, function_name, real_id
+from labs.node.hosts.statements import MUTATORS
 from labs.node.hosts.virtual_loop import SECOND, VirtualLoop
 from labs.node.hosts.waiting_tasks import suspended_frames
 
@@ -38,12 +41,6 @@ _IN_PLACE = range(13, 26)  # the arguments of BINARY_OP for `+=`, `|=` and so on
 _CONSTANTS = ("LOAD_CONST", "LOAD_SMALL_INT")
 # The instructions that load a name, with the number of flag bits below its index.
 _NAME_SHIFTS = {"LOAD_METHOD": 0, "LOAD_GLOBAL": 1, "LOAD_ATTR": int(sys.version_info >= (3, 12))}
-_MUTATORS = frozenset(
-    """append appendleft extend extendleft insert remove pop popleft popitem clear sort reverse rotate
-    add discard update setdefault subtract difference_update intersection_update
-    symmetric_difference_update heappush heappop heappushpop heapreplace heapify insort insort_left
-    insort_right shuffle setattr delattr __setattr__ __setitem__ __delitem__""".split()  # noqa: SIM905
-)
 _LIBRARY_TIMERS = {"_expire": "call timeout", "_set_result_unless_cancelled": "sleep"}
 _LOOP_STEP = VirtualLoop.step.__code__
 
@@ -51,52 +48,80 @@ Tracer = Callable[[FrameType, str, Any], Any]
 
 
 class StateRecorder:
-    """The recorder of one incarnation of a node, which must exist before the node sets any timer."""
+    """The recorder of one incarnation of a node, which must exist before the node sets any timer.
 
-    def __init__(self, id: str, loop: VirtualLoop, roots: Roots, traces: bool = True) -> None:
-        self._id, self._loop, self._roots, self._traces = id, loop, roots, traces
-        self._tree, self._paths = StateTree({}), CodePaths(loop, roots)
+    Args:
+        id: The node's ID.
+        loop: Its event loop.
+        roots: The directories of its program.
+        traced: The periods in which statements are recorded, besides the node's start.
+
+    Attributes:
+        causes: The cause of whatever the node is doing.
+        state: The next report's state, to which the host adds the causes of the node's output.
+    """
+
+    def __init__(
+        self, id: str, loop: VirtualLoop, roots: Roots, traced: Sequence[tuple[int, int]]
+    ) -> None:
+        self._id, self._loop, self._roots, self._periods = id, loop, roots, traced
+        self.causes = loop._ready = Causes()
+        self.state = StepState([], [])
+        self._tree = StateTree()
+        self._reader = ValueReader(self._tree)
+        self._calls = CallRecorder(roots, self.causes, self._reader)
+        self._step, self._is_traced = 0, True
         self._is_attached = self._is_running = False
         self._lines_left = MAX_TRACED_LINES
-        self._ran: list[str] = []
-        self._entry = 0  # the ID of the frame that `_ran` names last, while tasks are being resumed
+        self._entry = (
+            0  # the ID of the frame that `state.ran` names last, while tasks are being resumed
+        )
         self._is_own: dict[str, bool | None] = {}  # by file; None for a library
         self._libraries: set[object] = set()  # their files
         self._writes: dict[int, tuple[CodeType, dict[int, str]]] = {}  # by the ID of the code
         self._timer_names: dict[int, str] = {}  # by the ID of the handle
         self._sections: dict[str, dict[str, str]] = {TIMERS: {}, TASKS: {}}
         self._job: Callable[[], None] | None = None
-        self._name_new_timers()
+        self._watch_new_timers()
 
     def attach(self, owners: Mapping[str, object]) -> None:
         """Begin to record the fields of the node, or of the clients in its process."""
-        self._tree, self._is_attached = StateTree(owners), True
+        self._tree.attach(owners)
+        self._is_attached = True
         self._look("")
-        self.begin_step()
+        self._renew_budget()
 
     def begin_step(self) -> None:
         """Trace the code that runs from now on, unless a debugger or another tool is tracing it."""
-        self._is_running = True
-        self._lines_left = MAX_TRACED_LINES if self._tree.compared <= MAX_TRACED_ITEMS else 0
-        current = sys.gettrace()
+        now, current = self._loop.now, sys.gettrace()
         is_free = current is None or isinstance(getattr(current, "__self__", None), StateRecorder)
-        if self._traces and is_free:
-            sys.settrace(self._on_call)
+        is_wanted = not self._is_attached or any(a <= now <= b for a, b in self._periods)
+        self._is_running, self._is_traced = True, is_wanted and is_free
+        self._step, self.causes.current = next(self.causes.numbers), 0
+        self._calls.stretch += not self._is_traced
+        self._renew_budget()
+        if is_free and (is_wanted or current is not None):
+            sys.settrace(self._on_call if is_wanted else None)
 
     def take(self, is_idle: bool) -> StepState:
         """Return the changes since the last call. Timers and tasks are included if the step is over."""
-        state = StepState(self._ran, [])
+        state, causes = self.state, self.causes
+        state.number, state.is_traced, state.current = self._step, self._is_traced, causes.current
+        state.inputs, causes.inputs = causes.inputs, []
+        if is_idle:
+            self._calls.stack.clear()
 
         def collect() -> None:
             self._job = None
             self._look("", is_final=True)
             state.changes = self._tree.take()
-            state.paths, state.sources = self._paths.take()
+            self._calls.fill(state)
             if is_idle:
                 state.changes += self._section(TIMERS, self._timers())
                 state.changes += self._section(TASKS, self._tasks())
 
-        self._ran, self._entry, self._is_running, self._job = [], 0, not is_idle, collect
+        self.state, self._entry = StepState([], []), 0
+        self._is_running, self._job = not is_idle, collect
         _run_job_untraced()
         if self._job is not None:
             collect()
@@ -109,10 +134,16 @@ class StateRecorder:
         if getattr(sys.gettrace(), "__self__", None) is self:
             sys.settrace(None)
 
+    def _renew_budget(self) -> None:
+        self._lines_left = MAX_TRACED_LINES if self._tree.compared <= MAX_TRACED_ITEMS else 0
+        self._reader.is_watched = self._is_attached and self._lines_left > 0
+
     def _look(self, line: str, is_final: bool = False) -> None:
+        origin = (line and self.causes.current) or self._step
         with suppress(RecursionError):  # the stack is nearly full; a later look will succeed
-            cost = bool(line) + self._tree.update(line, is_final) // _DESCRIPTIONS_PER_LINE
+            cost = bool(line) + self._tree.update(line, origin, is_final) // _DESCRIPTIONS_PER_LINE
             self._lines_left = max(0, self._lines_left - cost)
+            self._reader.is_watched &= self._lines_left > 0
 
     # ---- Tracing ---------------------------------------------------------------------------------
 
@@ -135,9 +166,9 @@ class StateRecorder:
                 self._note_run(frame)
         else:
             self._note_entry(frame)
-        if frame.f_trace is not None:  # a coroutine resumes
-            return cast(Tracer, frame.f_trace(frame, event, arg))
-        call = self._paths.begin(code, frame.f_back)
+        if frame.f_trace is not None and vars(frame.f_trace).get("stretch") == self._calls.stretch:
+            return cast(Tracer, frame.f_trace(frame, event, arg))  # a coroutine resumes
+        call = self._calls.begin(frame, code)
         return self._line_tracer(call, writes)(frame, event, arg) if call or writes else None
 
     def _classify(self, file: str) -> bool | None:
@@ -152,7 +183,7 @@ class StateRecorder:
         """Name the program's outermost new call, or the innermost function of a task that resumes."""
         code, caller = frame.f_code, frame.f_back
         if real_id(caller) == self._entry and frame.f_lineno != code.co_firstlineno:
-            self._ran.pop()
+            self.state.ran.pop()
         else:
             self._entry = 0
             while caller is not None and caller.f_code is not _LOOP_STEP:
@@ -165,8 +196,8 @@ class StateRecorder:
     def _note_run(self, frame: FrameType) -> bool:
         """Add a function to those that the step ran, and return whether it was added."""
         name = self._place(frame)
-        is_new = name not in self._ran and len(self._ran) < MAX_RAN
-        self._ran += [name] * is_new
+        is_new = name not in self.state.ran and len(self.state.ran) < MAX_RAN
+        self.state.ran += [name] * is_new
         return is_new
 
     def _place(self, frame: FrameType) -> str:
@@ -189,39 +220,46 @@ class StateRecorder:
 
     def _line_tracer(self, call: Call | None, writes: dict[int, str]) -> Tracer:
         """Return the trace function for one call."""
-        current = 0
-
-        def is_watched() -> bool:
-            return current in writes and self._lines_left > 0 and self._is_attached
+        current, reader = 0, self._reader
 
         def on_line(frame: FrameType, event: str, arg: object) -> Tracer:
             nonlocal current
             if not self._is_running:
                 return on_line
-            if has_looked := event in ("line", "return") and is_watched():
+            if (
+                has_looked := current in writes
+                and reader.is_watched
+                and event in ("line", "return")
+            ):
                 self._look(writes[current])
-                if call:
-                    call.effects[:0] = [each.text for each in self._tree.effects]
-                    call.has_changed |= any(each.has_old_value for each in self._tree.effects)
+                self._calls.add_changes(self._tree.effects)
             current = frame.f_lineno
+            if (
+                not has_looked
+                and current in writes
+                and reader.is_watched
+                and event in ("line", "call")
+            ):
+                self._look("")
             if call:
                 try:
                     call.trace(frame, event, arg)
                 except RecursionError:  # the program is about to get its own
                     pass
-            if event in ("line", "call") and not has_looked and is_watched():
-                self._look("")
             return on_line
 
+        # After a step that was not traced, a call's record is out of date.
+        vars(on_line)["stretch"] = self._calls.stretch
         return on_line
 
     # ---- Timers and tasks ------------------------------------------------------------------------
 
-    def _name_new_timers(self) -> None:
+    def _watch_new_timers(self) -> None:
         schedule = self._loop._schedule
 
         def schedule_and_name(when: int, callback: Any, *rest: Any) -> asyncio.TimerHandle:
             handle = schedule(when, callback, *rest)
+            self.causes.note_timer(handle)
             frame: FrameType | None = sys._getframe()
             while frame and frame.f_code is not _LOOP_STEP:
                 if self._roots.own(file := frame.f_code.co_filename):
@@ -279,7 +317,7 @@ def _lines_that_write(code: CodeType) -> Iterator[int]:
         for offset in range(start, end, 2):
             name, argument = dis.opname[bytecode[offset]], argument | bytecode[offset + 1]
             shift = _NAME_SHIFTS.get(name)
-            is_mutator = shift is not None and code.co_names[argument >> shift] in _MUTATORS
+            is_mutator = shift is not None and code.co_names[argument >> shift] in MUTATORS
             # A loop with `count += 1` would use up `MAX_TRACED_LINES`.
             is_update = name == "BINARY_OP" and argument in _IN_PLACE and previous not in _CONSTANTS
             if line and (is_mutator or is_update or name in _STORES):

@@ -12,9 +12,9 @@ import marshal
 from collections.abc import Mapping
 from itertools import islice
 from operator import is_
-from typing import Any, NamedTuple
+from typing import Any
 
-from labs.node.hosts.control import Change, FieldKind
+from labs.node.hosts.control import Change, FieldKind, Value
 from labs.node.hosts.state_values import (
     CUT,
     HIDDEN,
@@ -45,14 +45,7 @@ _NOTHING = object()
 Path = tuple[str, ...]
 
 
-class Effect(NamedTuple):
-    """A change in words, and whether it replaced or removed a different value."""
-
-    text: str
-    has_old_value: bool
-
-
-class _Field:
+class TreeField:
     """A field as it was last seen."""
 
     def __init__(self, path: Path, label: str = "") -> None:
@@ -60,12 +53,15 @@ class _Field:
         self.label = label  # the path from the innermost part, such as `tasks[0].state`
         self.text: str | None = None
         self.constant: object = _NOTHING
+        self.origin = 0  # the number of the statement or step that last changed it
+        self.identity = 0  # the ID of its value, if that is an object with attributes
+        self.is_part = not label
         self.cls: type | None = None
         self.is_routine = False  # whether it is a timer, a task or a library's object
         self.size = 0
         self.items: list[Any] | None = None  # the keys and values, if all are constants
         self.stamp: bytes | None = None
-        self.children: dict[str, _Field] = {}
+        self.children: dict[str, TreeField] = {}
 
 
 class StateTree:
@@ -74,32 +70,45 @@ class StateTree:
     A *part* is an object that is reached through attributes alone and is not a record, such as the
     Raft inside a server. Readers see its fields next to the node's own.
 
-    Args:
-        owners: The node, or the clients in a process, by ID.
-
     Attributes:
         compared: The number of items that the latest update looked at.
-        effects: The changes that it found, such as "term = 2 (was 1)".
+        effects: The changes that it found.
+        writers: The statements that have assigned attributes since then, by the object's ID and the
+            attribute's name. They are the origins of the changes that have no line.
     """
 
-    def __init__(self, owners: Mapping[str, object]) -> None:
-        self._owners = [(_Field((name,)), owner) for name, owner in owners.items()]
+    def __init__(self) -> None:
+        self._owners: list[tuple[TreeField, object]] = []
         self._changes: dict[Path, Change] = {}
         self._known: dict[int, str] = {}  # the parts and enclosing values in the current update
-        self._line, self._skips_routine = "", False
+        self._objects: dict[int, TreeField] = {}  # by `identity`
+        self._line, self._origin, self._skips_routine = "", 0, False
         self._size = self._described = self.compared = 0
-        self.effects: list[Effect] = []
+        self.effects: list[Value] = []
+        self.writers: dict[tuple[int, str], int] = {}
 
-    def update(self, line: str, is_final: bool = True) -> int:
+    def attach(self, owners: Mapping[str, object]) -> None:
+        """Begin to follow the node, or the clients in a process, which are given by ID."""
+        self._owners = [(TreeField((name,)), owner) for name, owner in owners.items()]
+        for root, owner in self._owners:
+            root.cls = type(owner)
+            self._identify(root, real_id(owner))
+
+    def field_of(self, value: object) -> TreeField | None:
+        """Return the field that holds an object with attributes."""
+        field = self._objects.get(real_id(value))
+        return field if field is not None and field.cls is type(value) else None
+
+    def update(self, line: str, origin: int = 0, is_final: bool = True) -> int:
         """Look for changes, and attribute them to a line of the program, or to none if it is "".
 
-        Only a final look without a line describes timers and tasks again, because that is slow.
+        `origin` is the number of that line's statement, or else of the step. Only a final look without a line describes timers and tasks again, because that is slow.
 
         Returns:
             The number of collections and records that had to be described again.
         """
         self._line, self._described, self.compared, self.effects = line, 0, 0, []
-        self._skips_routine = bool(line) or not is_final
+        self._skips_routine, self._origin = bool(line) or not is_final, origin
         for root, owner in self._owners:
             self._known = {real_id(owner): f"<{root.path[0]}>"}
             form = form_of(owner)
@@ -107,12 +116,21 @@ class StateTree:
             for name in _GIVEN if form.shape is HIDDEN else ():
                 fields.pop(name, None)
             self._update_children(root, fields, is_part=True)
+        if self._owners:
+            self.writers.clear()
         return self._described
 
     def take(self) -> list[Change]:
         """Return the changes since the last call."""
         changes, self._changes = self._changes, {}
         return list(changes.values())
+
+    def _identify(self, field: TreeField, identity: int) -> None:
+        if self._objects.get(field.identity) is field:
+            del self._objects[field.identity]
+        field.identity = identity
+        if identity:
+            self._objects[identity] = field
 
     def _fields_of(self, part: object, form: Form) -> dict[str, Any]:
         """Return a part's attributes, or only the objects inside a suite's wrapper."""
@@ -134,7 +152,7 @@ class StateTree:
         return form.shape is OBJECT and not form.is_frozen and real_id(value) not in self._known
 
     def _update_children(
-        self, field: _Field, values: dict[str, Any], is_part: bool = False, is_cut: bool = False
+        self, field: TreeField, values: dict[str, Any], is_part: bool = False, is_cut: bool = False
     ) -> str | None:
         """Update a field's children. Return the line of a change, or None if there was none."""
         children, changed, present = field.children, None, 0
@@ -153,17 +171,20 @@ class StateTree:
                 continue
             if child is None:
                 prefix = "" if is_part else field.label + "." * (not name.startswith("["))
-                child = children[name] = _Field((*field.path, encodable(name)), prefix + name)
+                child = children[name] = TreeField((*field.path, encodable(name)), prefix + name)
                 self._size += 1
             present += 1
+            outer = self._origin
+            self._origin = self.writers.get((field.identity, name), outer)
             line = self._update(child, value, form, is_part)
+            self._origin = outer
             changed = changed if line is None else changed or line
         if present < len(children):
             for name in [name for name in children if name not in values]:
                 changed = self._remove(children.pop(name), is_cut)
         return changed
 
-    def _is_unchanged(self, field: _Field, value: Any) -> bool:
+    def _is_unchanged(self, field: TreeField, value: Any) -> bool:
         """Return True for the most common values that need no update. The class is unchanged."""
         cls, items = field.cls, field.items
         if items is None:
@@ -175,7 +196,7 @@ class StateTree:
             return all(map(is_, (*value, *value.values()) if cls is dict else value, items))
         return False
 
-    def _update(self, field: _Field, value: object, form: Form, in_part: bool) -> str | None:
+    def _update(self, field: TreeField, value: object, form: Form, in_part: bool) -> str | None:
         """Update a field. Return the line of a change, or None if there was none."""
         shape, known, key = form.shape, self._known, real_id(value)
         is_fixed = shape is SCALAR or (form.is_frozen and not field.stamp and is_constant(value))
@@ -183,6 +204,10 @@ class StateTree:
         field.is_routine = shape is OPAQUE and (form.base is None or form.base in _ROUTINE)
         if field.cls is not form.cls:
             field.cls, field.items = form.cls, None
+        identity = key if shape is OBJECT and not is_fixed and key not in known else 0
+        if identity != field.identity:
+            self._identify(field, identity)
+        field.is_part = False
         if shape is SCALAR or shape is OPAQUE or shape is HIDDEN or key in known:
             field.stamp = field.items = None
             if field.children:
@@ -195,12 +220,15 @@ class StateTree:
         has_room = len(field.path) < MAX_DEPTH and (self._size < MAX_FIELDS or bool(field.children))
         if in_part and shape is OBJECT and not form.is_record and has_room:
             field.stamp = field.items = None
+            field.is_part = True
             known[key] = f"<{form.name}: see {field.path[-1]}>"
             self._update_children(field, self._fields_of(value, form), is_part=True)
             return self._set(field, form.name, FieldKind.PART, self._line)
         return self._update_value(field, value, form, has_room)
 
-    def _update_value(self, field: _Field, value: object, form: Form, has_room: bool) -> str | None:
+    def _update_value(
+        self, field: TreeField, value: object, form: Form, has_room: bool
+    ) -> str | None:
         """Update a collection or a record, which has both a description and children."""
         if form.shape is OBJECT:
             fields = attributes(value, form)
@@ -221,7 +249,7 @@ class StateTree:
         is_small = (form.is_record or form.shape is Shape.SET) and CUT not in text
         children = {} if is_small or not has_room else self._named(form, size, keys, values)
         self._known[real_id(value)] = f"<cycle to {field.path[-1]}>"
-        old, start = field.text, len(self.effects)
+        old, previous, start = field.text, field.origin, len(self.effects)
         line = self._update_children(field, children, is_cut=size > MAX_ITEMS)
         del self._known[real_id(value)]
         inner = field.children.values()
@@ -237,7 +265,8 @@ class StateTree:
         line = self._set(field, text, FieldKind.VALUE, self._line if line is None else line)
         if line is not None:
             is_one_item = old and len(of_items) == 1 and form.shape is not Shape.SET
-            self.effects[start:] = of_items if is_one_item else [_effect(field.label, text, old)]
+            whole = _effect(field.label, text, previous, old)
+            self.effects[start:] = of_items if is_one_item else [whole]
         return line
 
     def _named(self, form: Form, size: int, keys: list[Any], values: list[Any]) -> dict[str, Any]:
@@ -252,31 +281,30 @@ class StateTree:
             children[f"{name}#{len(children)}" if name in children else name] = each
         return children
 
-    def _set(self, field: _Field, text: str, kind: FieldKind, line: str) -> str | None:
+    def _set(self, field: TreeField, text: str, kind: FieldKind, line: str) -> str | None:
         if text == field.text:
             return None
         if kind is FieldKind.VALUE:
-            self.effects.append(_effect(field.label, text, field.text))
-        field.text = text
-        self._changes[field.path] = Change(field.path, encodable(text), kind, line)
+            self.effects.append(_effect(field.label, text, field.origin, field.text))
+        field.text, field.origin = text, self._origin
+        self._changes[field.path] = Change(field.path, encodable(text), kind, line, self._origin)
         return line
 
-    def _remove(self, field: _Field, is_cut: bool = False) -> str:
+    def _remove(self, field: TreeField, is_cut: bool = False) -> str:
         start = len(self.effects)
         for child in field.children.values():
             self._remove(child, is_cut)
-        self.effects[start:] = (
-            [] if is_cut else [Effect(f"{field.label} removed (was {field.text})", True)]
-        )
+        self.effects[start:] = [_effect(field.label, None, field.origin, field.text)] * (not is_cut)
+        self._identify(field, 0)
         self._size -= 1
         kind = FieldKind.ROUTINE if is_cut else FieldKind.VALUE
-        self._changes[field.path] = Change(field.path, None, kind, self._line)
+        self._changes[field.path] = Change(field.path, None, kind, self._line, self._origin)
         return self._line
 
 
-def _effect(label: str, new: str, old: str | None) -> Effect:
-    has_old = old not in (None, new)
-    return Effect(f"{label} = {new}" + f" (was {old})" * has_old, has_old)
+def _effect(label: str, new: str | None, origin: int, old: str | None) -> Value:
+    old = None if old == new else old  # a description may have no room for the change
+    return Value(encodable(label), new and encodable(new), origin, old and encodable(old))
 
 
 def _stamp(form: Form, size: int, keys: list[Any], values: list[Any]) -> bytes | None:

@@ -33,6 +33,7 @@ from labs.node.rpc import Wiring
 WIDTH = 160  # characters in a description, apart from its notices
 MAX_ITEMS = 100  # of a collection; the last ones are kept
 CUT = "…"
+MISSING = object()
 real_id = id  # the inline host replaces `id` with a function that has an effect
 _BRIEF_WIDTH = 130
 _MIN_WIDTH = 8  # characters; an item is not described in fewer
@@ -177,6 +178,19 @@ def attributes(value: object, form: Form) -> dict[str, Any]:
     return found
 
 
+def attribute(value: object, name: str) -> Any:
+    """Return one of the `attributes` of an object, or `MISSING`."""
+    form = form_of(value)
+    if name in form.slots:
+        try:
+            return form.slots[name](value)
+        except AttributeError:
+            return MISSING
+    if form.read_dict is None or form.shape is OPAQUE:
+        return MISSING
+    return dict.get(form.read_dict(value), name, MISSING)
+
+
 def member_names(value: object) -> list[str]:
     """Return the names that an object's classes define, or that a class itself does."""
     cls = value if form_of(value).base is type else type(value)
@@ -251,6 +265,8 @@ def describe(value: Any, known: Known, width: int = WIDTH, depth: int = _MAX_NES
 
 def brief(value: Any) -> str:
     """Describe a variable's value for a line of code, or return "" if only its class is known."""
+    if value is None or type(value) is bool or (type(value) is int and -(2**63) < value < 2**63):
+        return repr(value)  # most values, so this saves time
     if type(value) is PosixPath or type(value) is WindowsPath:
         return f"{CUT}/{value.name}"  # the directory differs in every run
     text = describe(value, {}, _BRIEF_WIDTH, 3)

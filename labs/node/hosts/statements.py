@@ -13,6 +13,31 @@ Definition = ast.FunctionDef | ast.AsyncFunctionDef
 _Clause = ast.stmt | ast.ExceptHandler | ast.match_case
 
 
+# The functions and methods of the standard library that modify a collection.
+MUTATORS = frozenset(
+    """append appendleft extend extendleft insert remove pop popleft popitem clear sort reverse rotate
+    add discard update setdefault subtract difference_update intersection_update
+    symmetric_difference_update heappush heappop heappushpop heapreplace heapify insort insort_left
+    insort_right shuffle setattr delattr __setattr__ __setitem__ __delitem__""".split()  # noqa: SIM905
+)
+
+
+class Access(NamedTuple):
+    """A variable and its attributes, as in `self.log.entries[index]`.
+
+    Attributes:
+        root: The variable.
+        attributes: The attributes.
+        names: The expression without `self`, up to the variable and up to each attribute.
+        key: The index or key that follows, if it is such an expression too.
+    """
+
+    root: str
+    attributes: tuple[str, ...]
+    names: tuple[str, ...]
+    key: Access | None = None
+
+
 class Statement(NamedTuple):
     """A simple statement, or the header of a block.
 
@@ -21,8 +46,10 @@ class Statement(NamedTuple):
         first: Its first line.
         last: Its last line.
         body: The lines of the block.
-        variables: The names that it binds or deletes.
-        constants: The names in capitals that it reads.
+        variables: The names that it binds or deletes, and those whose collection it modifies.
+        reads: The expressions that it reads.
+        stores: The attributes that it assigns, or whose collection it modifies.
+        is_definition: Whether it is the `def` of the function that is running.
     """
 
     kind: type
@@ -30,7 +57,9 @@ class Statement(NamedTuple):
     last: int
     body: range
     variables: tuple[str, ...]
-    constants: tuple[str, ...]
+    reads: tuple[Access, ...]
+    stores: tuple[Access, ...]
+    is_definition: bool = False
 
 
 @functools.lru_cache(maxsize=16)
@@ -53,7 +82,8 @@ def definitions(source: str) -> dict[int, Definition]:
 @functools.lru_cache(maxsize=256)
 def statements(function: Definition) -> dict[int, Statement]:
     """Return the statement of each line, including the `def`. The first on a line stands for all."""
-    found = map(_statement, reversed([function, *_clauses(function)]))
+    header = _statement(function)._replace(reads=(), is_definition=True)
+    found = reversed([header, *map(_statement, _clauses(function))])
     return {number: each for each in found for number in range(each.first, each.last + 1)}
 
 
@@ -72,9 +102,54 @@ def _statement(node: _Clause) -> Statement:
     ends = parts[1:] if block or isinstance(node, ast.Match) else parts
     last = max([first, *(getattr(each, "end_lineno", 0) for each in ends)])
     body = range(block[0].lineno, block[-1].end_lineno + 1) if block else range(0)
-    variables = dict.fromkeys(filter(None, map(_bound_name, parts)))
-    constants = dict.fromkeys(e.id for e in parts if isinstance(e, ast.Name) and e.id.isupper())
-    return Statement(type(node), first, last, body, (*variables,), (*constants,))
+    written = [each for part in parts if (each := _access(_modified(part)))]
+    variables = [
+        *filter(None, map(_bound_name, parts)),
+        *(e.root for e in written if not e.attributes),
+    ]
+    stores = tuple(each for each in written if each.attributes)
+    reads = dict.fromkeys(each for part in header for each in _reads(part))
+    if isinstance(node, ast.AugAssign) and (target := _access(node.target)):
+        reads[target] = None
+    return Statement(type(node), first, last, body, (*dict.fromkeys(variables),), (*reads,), stores)
+
+
+def _access(node: ast.AST | None) -> Access | None:
+    match node:
+        case ast.Name(name):
+            return Access(name, (), (name,))
+        case ast.Attribute(value, name) if (base := _access(value)) and base.key is None:
+            text = f"{base.names[-1]}.{name}".removeprefix("self.")
+            return Access(base.root, (*base.attributes, name), (*base.names, text))
+        case ast.Subscript(value, key) | ast.Call(ast.Attribute(value, "get"), [key, *_]):
+            base, index = _access(value), _access(key)
+            return base._replace(key=index) if base and index and base.key is None else None
+    return None
+
+
+def _reads(node: ast.AST) -> Iterator[Access]:
+    """Yield the longest such expressions that are read, from left to right."""
+    is_read = isinstance(getattr(node, "ctx", ast.Load()), ast.Load)
+    if access := _access(node):
+        yield from [access] * is_read
+        yield from [access.key] if access.key else []
+    elif not isinstance(node, ast.Lambda):
+        clauses = getattr(node, "generators", ())
+        own = {_bound_name(each) for clause in clauses for each in ast.walk(clause.target)}
+        inner = (each for child in ast.iter_child_nodes(node) for each in _reads(child))
+        yield from (each for each in inner if each.root not in own)
+
+
+def _modified(node: ast.AST) -> ast.AST | None:
+    """Return the attribute that an expression assigns, or the collection that it modifies."""
+    match node:
+        case ast.Attribute(ctx=ast.Store()):
+            return node
+        case ast.Subscript(value, ctx=ast.Store() | ast.Del()):
+            return value
+        case ast.Call(ast.Attribute(value, name)) if name in MUTATORS:
+            return value
+    return None
 
 
 def _in_scope(node: ast.AST) -> Iterator[ast.AST]:

@@ -45,7 +45,7 @@ class Stepped(Process):
         self._files: list[str] | None = None  # as last reported
         self._module_count = 0  # when `_files` was computed
         if start.recorded:
-            self.recorder = StateRecorder(start.id, self.loop, self.roots, start.traces_lines)
+            self.recorder = StateRecorder(start.id, self.loop, self.roots, start.traced)
 
     def now(self) -> int:
         return self.loop.now

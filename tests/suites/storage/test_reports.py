@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from autograder.report.states.failed_run import quote_code
+from autograder.report.code_text import format_excerpt
+from autograder.report.states.failed_run import quote_calls
 from autograder.testing import Outcome, run_test, suite_of
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 
@@ -21,9 +22,9 @@ def failure_of(mutant: str, test: str, folder: Path, states: bool = False) -> Ou
 def test_a_torn_file_is_shown_with_the_values_of_its_own_put(tmp_path: Path) -> None:
     outcome = failure_of("written_in_place", "test_whole_at_every_moment", tmp_path, states=True)
     first, *later = [each.args[1][:8] for each in outcome.history if each.name == "put"]
-    report = outcome.seen + quote_code(outcome)
+    report = outcome.seen + format_excerpt(quote_calls(outcome))
     assert " in put 1," in outcome.seen
-    assert first in quote_code(outcome)
+    assert first in format_excerpt(quote_calls(outcome))
     assert [value for value in later if len(value) == 8 and value in report] == []
 
 

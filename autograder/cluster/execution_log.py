@@ -1,0 +1,134 @@
+"""The `ExecutionLog`, which links the statements that the nodes report to each other and to the trace."""
+
+from __future__ import annotations
+
+import os
+from collections import deque
+from dataclasses import dataclass, field
+
+from autograder.base.catalog import given_file, own_files
+from autograder.base.sanitize import line
+from autograder.cluster.execution import MAX_TEXT, Call, FileUse, Function, Origin, Visit
+from autograder.cluster.states import States
+from autograder.cluster.trace import Event
+from labs.node.hosts import control
+from labs.node.hosts.call_recorder import MAX_SOURCE_CHARS, MAX_SOURCE_LINES
+
+MAX_VISITS = 500_000  # in one run
+MAX_SOURCE_FILES = 50
+
+
+@dataclass
+class _Process:
+    """The numbers of one incarnation of a node, and the causes of its output that is not traced yet."""
+
+    origins: dict[int, Origin] = field(default_factory=dict)
+    calls: dict[int, Call] = field(default_factory=dict)
+    senders: deque[Visit] = field(default_factory=deque)
+    tellers: deque[Visit] = field(default_factory=deque)
+    waiter: Visit | None = None
+
+
+class ExecutionLog:
+    """The builder of `States.execution` and of each step's visits."""
+
+    def __init__(self, states: States) -> None:
+        self._states, self._execution = states, states.execution
+        self._processes: dict[str, _Process] = {}
+        self._visits = 0
+
+    def restart(self, node: str) -> None:
+        """Forget the numbers that a node has used."""
+        self._processes[node] = _Process()
+
+    def origin(self, node: str, number: int, step: int) -> Visit:
+        """Return the statement with a number, or else the beginning of a step."""
+        origin = self._processes[node].origins.get(number)
+        return origin if isinstance(origin, Visit) else self._states.steps[step].visits[0]
+
+    def add(self, index: int, report: control.Report, state: control.StepState) -> None:
+        """Record the statements in a report of a step, before its messages are sent."""
+        step = self._states.steps[index]
+        process = self._processes[step.node]
+        process.origins[state.number] = step.visits[0]
+        step.is_traced &= state.is_traced and self._visits < MAX_VISITS
+        for number, position in state.inputs:
+            if 0 <= position < len(step.received):
+                process.origins[number] = step.received[position]
+        for source in state.sources:
+            self._add_source(source)
+        if step.is_traced:
+            starts = {each.number: each for each in state.calls}
+            self._visits += len(state.visits)
+            for visit in state.visits:
+                self._add_visit(process, index, visit, starts.pop(visit.call, None))
+
+        def cause(number: int) -> Visit:
+            """Return a statement, unless library code has acted on it in a later step."""
+            origin = self.origin(step.node, number, index)
+            return origin if origin.call or origin.step == index else step.visits[0]
+
+        process.senders = deque(map(cause, state.senders))
+        process.tellers = deque(map(cause, state.tellers))
+        process.waiter = cause(state.current)
+        for response, number in zip(report.responses, state.responders, strict=False):
+            self._execution.responders[response.number] = cause(number)
+
+    def watch(self, event: Event) -> None:
+        """Link an event of the trace to the statement that has caused it."""
+        if (process := self._processes.get(event.node)) is None:
+            return
+        if event.kind == "send" and event.message and process.senders:
+            sender = self._execution.senders[event.message.number] = process.senders.popleft()
+            sender.sent.append(event.message.number)
+        elif event.kind == "told" and process.tellers:
+            self._execution.told.append((event.now, process.tellers.popleft()))
+        elif event.kind in ("disk", "file") and event.access and process.waiter:
+            verb = event.access.event.rpartition(".")[2]
+            name = line(event.access.target or event.access.path, MAX_TEXT)
+            self._execution.file_uses.append(FileUse(event.now, verb, name, process.waiter))
+
+    def note_input(self, index: int) -> None:
+        """Record that a step receives its messages. No statement has handled them yet."""
+        step = self._states.steps[index]
+        for number in step.received:
+            self._execution.receivers.setdefault(number, []).append(step.visits[0])
+
+    def _add_source(self, source: control.SourceFile) -> None:
+        files, name = self._execution.files, source.name
+        if name in files or len(files) >= MAX_SOURCE_FILES or name != line(name, MAX_TEXT):
+            return
+        if name in own_files() or not os.path.exists(given_file(name)):
+            files[name] = [line(each, MAX_SOURCE_CHARS) for each in source.lines[:MAX_SOURCE_LINES]]
+
+    def _add_visit(
+        self, process: _Process, index: int, raw: control.Visit, start: control.CallStart | None
+    ) -> None:
+        origins, step = process.origins, self._states.steps[index]
+        if start is not None:
+            self._add_call(process, step.node, start)
+        call, known = process.calls.get(raw.call), origins.get(raw.number)
+        if call is None or not call.function.first <= raw.first <= raw.last <= call.function.last:
+            cause = origins.get(raw.call)  # the code is provided, so its caller gets the credit
+            origins[raw.number] = cause if isinstance(cause, Visit) else step.visits[0]
+        elif isinstance(known, Visit) and known.call is call:  # a file operation has split it
+            known.raw = raw
+        else:
+            visit = origins[raw.number] = Visit(index, len(step.visits), call, raw, origins)
+            if not call.visits and call.caller:
+                call.caller.callees.append(call)
+            self._note_receiver(visit, origins.get(raw.waker) if call.visits else call.cause)
+            call.visits.append(visit)
+            step.visits.append(visit)
+
+    def _add_call(self, process: _Process, node: str, start: control.CallStart) -> None:
+        cause = process.origins[start.number] = process.origins.get(start.cause)
+        if 0 < start.first <= start.last <= len(self._execution.files.get(start.file, ())):
+            function = Function(start.file, line(start.name, MAX_TEXT), start.first, start.last)
+            call = Call(function, node, start.invocation, cause, start.is_nested)
+            process.calls[start.number] = call
+
+    def _note_receiver(self, visit: Visit, cause: Origin) -> None:
+        """Note the handler of a message, or the innermost statement that has waited for a reply."""
+        if isinstance(cause, int) and (receivers := self._execution.receivers.get(cause)):
+            receivers[-1] = visit

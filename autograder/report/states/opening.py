@@ -1,0 +1,260 @@
+"""The statements at which the search for a mistake begins, in the debugger and in the excerpt.
+
+They are those behind the exception or the events that the check has rejected. If a check names no
+event, the search begins at the suspects' last action.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from autograder.base.failure import Action, Failure, Kind, Rejected, Traceback
+from autograder.checkers.history import Operation
+from autograder.cluster.execution import Call, Visit
+from autograder.cluster.states import States
+from autograder.report.diagram_input import Scene
+from autograder.report.states.origins import has_effect, last_in_step
+from labs.node.hosts.control import Ending
+
+MIN_REPEATS = 5  # of a statement that a stall keeps repeating
+_MAX_OPENINGS = 4
+_SAME_MOMENT = 2_000  # microseconds by which a node's clock can differ from the trace's
+
+
+class Opening(NamedTuple):
+    """A statement or step, the event that it stands for in words, and a remark on the statement."""
+
+    visit: Visit
+    event: str
+    remark: str = ""
+
+
+def openings(scene: Scene) -> list[Opening]:
+    """Return the places at which to begin, the most important first."""
+    states, failure = scene.states, scene.failure
+    if states is None or not states.steps:
+        return []
+    finder = _Finder(scene, states)
+    found: list[Opening | None] = []
+    if failure and (traceback := explaining_traceback(failure)):
+        found.append(finder.raising(traceback))
+    if failure and not (found and failure.kind is Kind.ERROR):
+        found += map(finder.behind, failure.rejected)
+    if failure and failure.kind in (Kind.PROGRESS, Kind.COST):
+        found.append(finder.repeating())
+    if not any(each and each.visit.call for each in found):
+        found.insert(0, finder.last_action())
+    distinct = {each.visit: each for each in reversed(found) if each}
+    ordered = [each for each in found if each and distinct[each.visit] is each]
+    return sorted(ordered, key=lambda each: each.visit.call is None)[:_MAX_OPENINGS]
+
+
+def explaining_traceback(failure: Failure) -> Traceback | None:
+    """Return the exception that is the failure or its likely cause.
+
+    A check may have found an earlier mistake behind the exception that ended the run. An `RPCError`
+    that ended a task explains only why something did not happen.
+    """
+    if failure.traceback and failure.kind is Kind.ERROR:
+        return failure.traceback
+    for task in failure.failed_tasks[:1]:
+        is_cause = not task.is_routine or (failure.kind is Kind.PROGRESS and not task.is_minor)
+        if is_cause and task.raised.frames:
+            return task
+    return None
+
+
+def owner_of(call: Call, operations: Sequence[Operation]) -> str:
+    """Return the ID of the client whose operation a call belongs to, or else that of its node."""
+    number = -1 if call.invocation is None else call.invocation
+    return operations[number].client if 0 <= number < len(operations) else call.node
+
+
+class _Finder:
+    """The search for the statements behind one run's failure."""
+
+    def __init__(self, scene: Scene, states: States) -> None:
+        self._scene, self._states, self._execution = scene, states, states.execution
+        failure = scene.failure or Failure(Kind.UNCLASSIFIED)
+        named = ({*program} & {*failure.involved} or program for program in failure.suspects)
+        self._suspects = {failure.at_fault}.union(*named) - {""}
+        self._moment = scene.moment if failure.moment is None else failure.moment
+
+    def raising(self, traceback: Traceback) -> Opening | None:
+        """Find the innermost statement of an exception. An `RPCError`'s outermost one lacks an `except`."""
+        raised = [
+            visit
+            for visit in self._visits_until(traceback.time)
+            if visit.ending is Ending.RAISED and traceback.node in self._owners(visit)
+        ]
+        order = 1 if traceback.is_routine else -1
+        for frame in (each for link in traceback.chain[::-1] for each in link.frames[::order]):
+            for visit in raised:
+                assert visit.call is not None
+                if (
+                    visit.call.function.file == frame.file
+                    and visit.first <= frame.line <= visit.last
+                ):
+                    return Opening(visit, f"{traceback.node} raised {visit.result}")
+        return None
+
+    def behind(self, event: Rejected) -> Opening | None:
+        """Find the statement behind a rejected event."""
+        execution, node = self._execution, event.node
+        match event.action:
+            case Action.SENT:
+                visit, words = execution.senders.get(event.message or 0), self._sending(event)
+            case Action.RECEIVED:
+                visit, words = self._handling(event), self._sending(event)
+            case Action.RETURNED:
+                return self._returning(event)
+            case Action.TOLD:
+                told = (each for time, each in execution.told if time == event.time)
+                visit, words = self._first_of(told, node), f"{node} reported it to the test"
+            case _:
+                uses = (each.visit for each in execution.file_uses if each.time == event.time)
+                visit, words = self._first_of(uses, node), f"{node} changed the file"
+        return Opening(self._in_code(visit), words) if visit else None
+
+    def repeating(self) -> Opening | None:
+        """Find the statement that sent the most messages in the second half of the run."""
+        steps, end = self._states.steps, self._states.steps[-1].end
+        senders = [
+            visit
+            for visit in self._visits_until(end, end // 2)
+            if visit.sent and self._is_suspect(visit)
+        ]
+        counts = Counter(map(_place, senders)).most_common(1)
+        if not counts or counts[0][1] < MIN_REPEATS:
+            return None
+        [(place, times)] = counts
+        same = [each for each in senders if _place(each) == place]
+        visit = next((each for each in same if each.call and each.call.is_over), same[0])
+        assert visit.call is not None
+        remark = f"ran {times:,} times since {steps[same[-1].step].begin / 1e6:.3f} s"
+        event = f"{visit.call.node} kept repeating line {visit.first}, which {remark}"
+        return Opening(_next_wait(visit), event, f"line {visit.first} {remark}")
+
+    def last_action(self) -> Opening | None:
+        """Find the suspects' last step that had an input or an effect, or else their last statement."""
+        steps, latest = self._states.steps, None
+        for visit in filter(self._is_suspect, self._visits_until(self._moment)):
+            assert visit.call is not None
+            latest = latest or visit
+            is_operation = visit.call.invocation is not None and visit.call.invocation >= 0
+            if (
+                has_effect(visit)
+                or is_operation
+                or isinstance(visit.waker or visit.call.cause, int)
+            ):
+                latest = _outermost(visit)
+                break
+        if latest is None or latest.call is None:
+            last = max(self._states.step_at(self._moment), 0)
+            return Opening(steps[last].visits[0], "the last step ended")
+        return Opening(latest, f"{owner_of(latest.call, self._scene.operations)} acted last")
+
+    def _sending(self, event: Rejected) -> str:
+        sent = (each.message for each in self._scene.events if each.message)
+        if (message := next((each for each in sent if each.number == event.message), None)) is None:
+            return f"{event.node} {event.action.value} it"
+        peer = f"to {message.dest}" if event.action is Action.SENT else f"from {message.src}"
+        return f"{event.node} {event.action.value} {message.type} {peer}"
+
+    def _handling(self, event: Rejected) -> Visit | None:
+        """Return the last statement that an input ran, or the one at which its handler still waits."""
+        steps = self._states.steps
+        receivers = self._execution.receivers.get(event.message or 0, [])
+        first = min(receivers, key=lambda e: abs(steps[e.step].begin - event.time), default=None)
+        if first is None or first.call is None:
+            return first
+        is_unanswered = not first.call.is_over and first.call.cause == event.message
+        return _innermost(first.call.visits[-1]) if is_unanswered else last_in_step(first)
+
+    def _returning(self, event: Rejected) -> Opening | None:
+        operations = self._scene.operations
+        if event.operation is None or not 0 <= event.operation < len(operations):
+            return None
+        operation, visit = (
+            operations[event.operation],
+            self._execution.responders.get(event.operation),
+        )
+        words = f"{operation.client}'s {operation.name} {'returned' if operation.returned else 'did not return'}"
+        if visit is None or visit.call is None:
+            end = operation.returned or self._states.steps[-1].end
+            own = (each for each in self._visits_until(end, operation.invoked) if each.call)
+            visit = next((e for e in own if e.call and e.call.invocation == event.operation), None)
+        visit = visit or self._last_reply(operation)
+        return Opening(visit, words) if visit else None
+
+    def _last_reply(self, operation: Operation) -> Visit | None:
+        """Return the student's last statement in answer to an operation of one of the test's clients."""
+        end = operation.returned or self._states.steps[-1].end
+        for event in reversed(self._scene.events):
+            if (message := event.message) is None or not operation.invoked <= event.now <= end:
+                continue
+            visit = None
+            if event.kind == "deliver" and message.dest in (operation.client, operation.node):
+                visit = self._execution.senders.get(message.number)
+            elif event.kind == "deliver" and message.src in (operation.client, operation.node):
+                visit = self._handling(Rejected(Action.RECEIVED, "", event.now, message.number))
+            if visit and visit.call:
+                return visit
+        return None
+
+    def _in_code(self, visit: Visit) -> Visit:
+        """Return a statement. If none has caused an event, that is the last one of its step."""
+        return visit if visit.call else _outermost(self._states.steps[visit.step].visits[-1])
+
+    def _first_of(self, visits: Iterator[Visit], node: str) -> Visit | None:
+        return next((each for each in visits if node in self._owners(each)), None)
+
+    def _owners(self, visit: Visit) -> set[str]:
+        node = self._states.steps[visit.step].node
+        return {node, owner_of(visit.call, self._scene.operations) if visit.call else node}
+
+    def _is_suspect(self, visit: Visit) -> bool:
+        files = self._scene.failure.files if self._scene.failure else ()
+        is_involved = not self._suspects or bool(self._owners(visit) & self._suspects)
+        return (
+            is_involved
+            and visit.call is not None
+            and visit.call.function.file in (files or (visit.call.function.file,))
+        )
+
+    def _visits_until(self, end: int, begin: int = 0) -> Iterator[Visit]:
+        """Yield the statements of the steps that began in a period, latest first."""
+        steps = self._states.steps
+        for index in range(self._states.step_at(end), -1, -1):
+            if steps[index].end < begin - _SAME_MOMENT:
+                return
+            yield from reversed(steps[index].visits[1:])
+
+
+def _place(visit: Visit) -> object:
+    return visit.call and (visit.call.node, visit.call.function.file, visit.first)
+
+
+def _outermost(visit: Visit) -> Visit:
+    """Return the last statement in a step of the handler or task that a statement belongs to."""
+    while visit.call and visit.call.is_nested and (caller := visit.call.caller):
+        if caller.step != visit.step:
+            break
+        visit = caller
+    return last_in_step(visit)
+
+
+def _innermost(visit: Visit) -> Visit:
+    """Return the statement at which a waiting call's innermost callee waits."""
+    callees = (call for part in visit.whole() for call in part.callees)
+    waiting = next((each for each in callees if each.is_nested and not each.is_over), None)
+    return _innermost(waiting.visits[-1]) if waiting else visit
+
+
+def _next_wait(visit: Visit) -> Visit:
+    """Return the last statement that a call runs after the wait which follows a statement."""
+    assert visit.call is not None
+    later = (each for each in visit.call.visits if each.step > visit.step)
+    return last_in_step(next(later, visit))
