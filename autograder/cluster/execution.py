@@ -199,7 +199,7 @@ class Execution:
     """The student's code in one run. Each step has its own visits.
 
     Attributes:
-        files: The lines of each file in which a function ran.
+        files: The files in which a function ran, which are sanitized already.
         senders: The statement or step that sent each message, by its number.
         receivers: The first statement that each delivery of a message ran, or else its step.
         responders: The statement that ended each operation, by its index in the history.
@@ -207,7 +207,7 @@ class Execution:
         file_uses: The file operations, in order.
     """
 
-    files: dict[str, list[str]] = field(default_factory=dict)
+    files: dict[str, control.SourceFile] = field(default_factory=dict)
     senders: dict[int, Visit] = field(default_factory=dict)
     receivers: dict[int, list[Visit]] = field(default_factory=dict)
     responders: dict[int, Visit] = field(default_factory=dict)
@@ -216,5 +216,5 @@ class Execution:
 
     def source(self, visit: Visit) -> list[str]:
         """Return the lines of a statement."""
-        lines = self.files[visit.call.function.file] if visit.call else []
+        lines = self.files[visit.call.function.file].lines if visit.call else []
         return lines[visit.first - 1 : visit.last]

@@ -99,7 +99,8 @@ class ExecutionLog:
         if name in files or len(files) >= MAX_SOURCE_FILES or name != line(name, MAX_TEXT):
             return
         if name in own_files() or not os.path.exists(given_file(name)):
-            files[name] = [line(each, MAX_SOURCE_CHARS) for each in source.lines[:MAX_SOURCE_LINES]]
+            lines = [line(each, MAX_SOURCE_CHARS) for each in source.lines[:MAX_SOURCE_LINES]]
+            files[name] = control.SourceFile(name, lines, source.functions[:MAX_SOURCE_LINES])
 
     def _add_visit(
         self, process: _Process, index: int, raw: control.Visit, start: control.CallStart | None
@@ -123,7 +124,8 @@ class ExecutionLog:
 
     def _add_call(self, process: _Process, node: str, start: control.CallStart) -> None:
         cause = process.origins[start.number] = process.origins.get(start.cause)
-        if 0 < start.first <= start.last <= len(self._execution.files.get(start.file, ())):
+        source = self._execution.files.get(start.file)
+        if source and 0 < start.first <= start.last <= len(source.lines):
             function = Function(start.file, line(start.name, MAX_TEXT), start.first, start.last)
             call = Call(function, node, start.invocation, cause, start.is_nested)
             process.calls[start.number] = call

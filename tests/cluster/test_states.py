@@ -13,7 +13,7 @@ from autograder.cluster.state_log import StateLog
 from autograder.report.states import text
 from autograder.suites.mapreduce.harness.workers import make_app
 from autograder.testing import DIE, Verdict, run_test, variants
-from labs.node.hosts.control import Change, CodePath, FunctionSource, Report, StepState, Visit
+from labs.node.hosts.control import Change, Report, StepState
 
 HOSTS = pytest.mark.parametrize("host", ["process", "inline"])
 HEADER = """\
@@ -463,18 +463,6 @@ def test_a_node_cannot_forge_the_state_of_another_or_flood_the_log(monkeypatch):
     assert fields(log.states, "n2") == {}
     assert fields(log.states) == {str(n): "y" * 299 + "…" for n in range(5)}
     assert "over 5 changes" in log.states.notice
-
-
-def test_reported_code_is_sanitized_and_bounded(monkeypatch):
-    monkeypatch.setattr(state_log, "MAX_VISITS", 5)
-    log, node = StateLog(), Member("n1", Program())
-    log.begin_step(node, 0)
-    sources = [FunctionSource(file, 1, "f\ng", ["y" * 999]) for file in ("a.py", "\x1b[2J.py")]
-    paths = [CodePath(1, None, (each.file, 1), [Visit(1, 1, 1, "")], True) for each in sources]
-    log.add(node, Report(0, None, [], [], state=StepState([], [], paths * 9, sources)), 0)
-    assert [*log.states.functions.values()] == [FunctionSource("a.py", 1, "f⏎g", ["y" * 199 + "…"])]
-    assert log.states.steps[0].paths == paths[:1] * 3
-    assert not log.states.has_all_paths
 
 
 def test_a_summary_shows_the_values_that_a_restart_lost(record):

@@ -50,9 +50,7 @@ def with_states(
     """
     if runner.settings.clock != "virtual":
         return replace(outcome, states=States(notice="State is recorded only in virtual time."))
-    log = StateLog(before_step)
     log = StateLog(before_step, ALWAYS if around is None else _periods(outcome, around))
-    hook, sys.breakpointhook = sys.breakpointhook, lambda *args, **options: None
     try:
         with without_breakpoints():
             again = runner.replay(test, outcome, plan, log)

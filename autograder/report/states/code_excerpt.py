@@ -116,7 +116,7 @@ def _quote(
 ) -> Function:
     """Quote a call. Its other lines have the last rank, so they fill any rows that are left."""
     function, focus = call.function, ranked[0][1]
-    texts = states.execution.files[function.file][function.first - 1 : function.last]
+    texts = states.execution.files[function.file].lines[function.first - 1 : function.last]
     margin = len(texts[0]) - len(texts[0].lstrip())
     others = [call.visits[0], *path_to(last_in_step(focus))]
     visits = {

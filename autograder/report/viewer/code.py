@@ -87,10 +87,11 @@ class StepRow(msgspec.Struct, array_like=True):
 
 
 class FileRow(msgspec.Struct):
-    """A source file, with the numbers of the lines that have changed since the last pass."""
+    """A source file, with its functions' first and last lines, and the lines changed since the last pass."""
 
     name: str
     lines: list[str]
+    functions: list[tuple[int, int]]
     changed: list[int]
 
 
@@ -134,8 +135,8 @@ def code_of(scene: Scene, edits: Edits | None = None, is_embedded: bool = False)
     encoder = _Encoder(scene, states, Extent(states, [each.visit for each in starts], size))
     edits = edits or Edits("", {})
     files = [
-        FileRow(name, lines, sorted(edits.lines.get(name, ())))
-        for name, lines in states.execution.files.items()
+        FileRow(name, source.lines, source.functions, sorted(edits.lines.get(name, ())))
+        for name, source in states.execution.files.items()
     ]
     visits = [*map(encoder.visit, encoder.visits)]
     calls, steps = [*map(encoder.call, encoder.calls)], [*map(encoder.step, encoder.steps)]

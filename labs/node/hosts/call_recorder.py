@@ -83,15 +83,17 @@ class CallRecorder:
         if not code.co_flags & inspect.CO_NEWLOCALS:  # a module or a class
             return None
         lines = linecache.getlines(code.co_filename)
-        node = definitions("".join(lines)).get(code.co_firstlineno)
+        functions = definitions("".join(lines))
+        node = functions.get(code.co_firstlineno)
         if node is None or node.name != code.co_name:
             return None
         file = encodable(self._roots.shorten(code.co_filename))
         if file not in self._files:
             self._files.add(file)
             texts = (each.expandtabs(4).rstrip() for each in lines[:MAX_SOURCE_LINES])
-            # The cluster marks the cut.
-            self._sources.append(SourceFile(file, [each[: MAX_SOURCE_CHARS + 1] for each in texts]))
+            cut = [each[: MAX_SOURCE_CHARS + 1] for each in texts]  # the cluster marks the cut
+            spans = [(each.lineno, each.end_lineno or 0) for each in functions.values()]
+            self._sources.append(SourceFile(file, cut, spans))
         return file, node
 
 

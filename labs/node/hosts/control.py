@@ -186,10 +186,11 @@ class Change(msgspec.Struct, array_like=True):
 
 
 class SourceFile(msgspec.Struct, array_like=True):
-    """A file of the program."""
+    """A file of the program, with the first and last line of each of its functions."""
 
     name: str
     lines: list[str]
+    functions: list[tuple[int, int]] = []
 
 
 class CallStart(msgspec.Struct, array_like=True):
