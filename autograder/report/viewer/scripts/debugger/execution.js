@@ -1,6 +1,6 @@
 // A run's statements, steps, messages and fields, indexed for the debugger.
 /** @import { Call, Code, Field, Message, SourceFile, Step, Value, Version, Visit } from "./types.js" */
-import { countUntil } from "../reel.js";
+import { countUntil } from "../html.js";
 
 export const Role = { READ: 0, BOUND: 1, CHANGED: 2, CALLED: 3, SENT: 4, WOKEN: 5, SAVED: 6 };
 export const Ending = { DONE: 0, TRUE: 1, FALSE: 2, RETURNED: 3, RAISED: 4, WAITS: 5 };
