@@ -22,14 +22,18 @@ class Cost(NamedTuple):
 
 
 def run_module(
-    *arguments: str | Path, project: Path = REPOSITORY, code: int = 0, plugin: str = ""
+    *arguments: str | Path,
+    project: Path = REPOSITORY,
+    code: int = 0,
+    plugin: str = "",
+    cwd: Path | None = None,
 ) -> Cost:
     """Run `python -m`, with a pytest plugin if given. Raise `RuntimeError` for another exit code."""
     settings = {"PYTHONPATH": str(project), "PYTHONDONTWRITEBYTECODE": "", "PYTEST_PLUGINS": plugin}
     cpu, real = children_cpu_seconds(), time.perf_counter()
     done = subprocess.run(
         [sys.executable, "-m", *arguments],
-        cwd=project,
+        cwd=cwd or project,
         env=os.environ | settings,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,

@@ -26,7 +26,7 @@ STEPS = (  # a small and a large step of each lab, with a usual mistake
     ("shards", "12", "clerk_gives_up"),
 )
 # The development tools have pytest plugins, which a student lacks and which would flatter the ratios.
-_PYTEST = (
+STUDENTS_PYTEST = (
     "pytest",
     "-p",
     "no:cacheprovider",
@@ -61,7 +61,7 @@ def _failing_step(lab: str, step: str, mistake: str, rounds: int) -> list[Row]:
         for _ in range(rounds):
             _edit(directory)
             plain.append(run_module("autograder", "next", directory, code=1).real)
-            repeat = run_module(*_PYTEST, *shlex.split(found[1]), code=1)
+            repeat = run_module(*STUDENTS_PYTEST, *shlex.split(found[1]), code=1)
             repeats.append(repeat.real)
             saves.append(_save_to_result(directory))
     note = f"repeat: {sorted(repeats)[rounds // 2]:.2f} s"
@@ -100,7 +100,7 @@ def _finished_raft(rounds: int) -> list[Row]:
                 if kind == "edited":
                     _edit(directory)
                 runs[kind].append(run_module("autograder", "next", directory))
-            runs["pytest"].append(run_module(*_PYTEST, directory))
+            runs["pytest"].append(run_module(*STUDENTS_PYTEST, directory))
     theirs, rows = runs.pop("pytest"), []
     for kind, ours in runs.items():
         real = ratio([cost.real for cost in ours], [cost.real for cost in theirs])
