@@ -174,8 +174,9 @@ class Action(enum.Enum):
 
     Attributes:
         SENT: It sent a wrong request or reply.
-        RECEIVED: It received a message that should have had an effect, and had none.
-        RETURNED: One of its operations returned a wrong result, or never returned.
+        RECEIVED: An input should have had an effect, and had none. The input is a message, the
+            test's call of a method, or a restart that should have recovered some state.
+        RETURNED: An operation, or a method that the test called, returned a wrong result or none.
         TOLD: It notified the test of something wrong, such as a command that it applied.
         WROTE: It changed a file wrongly.
     """
@@ -193,10 +194,12 @@ class Rejected(msgspec.Struct, frozen=True, omit_defaults=True):
     Attributes:
         action: The kind of the event.
         node: The ID of the node or client that acted.
-        time: The event's time in microseconds. For an operation, it is the time of its return, or
-            that of its call if it never returned.
+        time: The event's time in microseconds. For an operation of the history that has returned,
+            it is the time of the return. For any other call, it is the time of the call.
         message: The number of the message that was sent or received.
         operation: The index in the history of the operation that returned.
+        event: For an event without a message or an operation, its index in the trace. It tells
+            apart the notifications of one step, which have the same time.
     """
 
     action: Action
@@ -204,6 +207,7 @@ class Rejected(msgspec.Struct, frozen=True, omit_defaults=True):
     time: int
     message: int | None = None
     operation: int | None = None
+    event: int | None = None
 
 
 class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -230,7 +234,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
             events that have them.
         stub_place: The location of `stub`, such as "kv/server.py:12".
         missed_reset: If a timer fired too early, the node and the time of the last message that
-            should have restarted it.
+            should have restarted it. `rejected` supersedes it, and has that message too.
         traceback: The exception that ended the run or a client's operation, or an infinite loop's stack.
         failed_tasks: The exceptions that had ended tasks or timers' callbacks, likeliest cause first.
         parts: The parts of the failure's text.

@@ -9,7 +9,7 @@ import msgspec
 
 from autograder.cluster import protocol_errors
 from autograder.cluster.context import Context
-from autograder.cluster.errors import NodeFault
+from autograder.cluster.errors import ORIGIN, NodeFault
 from autograder.cluster.trace import Message
 from labs.node.errors import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS, Request, decode_envelope, decode_error, encode
@@ -45,8 +45,8 @@ class Client:
             {"src": self.id, "dest": dest, "body": {**body, "msg_id": msg_id}}
         )
         now = self._cluster.history.recorded_time(self._cluster.engine.now)
-        self._cluster.network.send(now, self.id, msgspec.Raw(line))
-        timer = loop.call_at(loop.time() + timeout, _expire, reply, dest, body)
+        request = self._cluster.network.send(now, self.id, msgspec.Raw(line))
+        timer = loop.call_at(loop.time() + timeout, _expire, reply, request, body)
         try:
             return await reply
         finally:
@@ -61,12 +61,15 @@ class Client:
         try:
             reply.set_result(_decode_reply(message))
         except RPCError as error:
+            vars(error)[ORIGIN] = message
             reply.set_exception(error)
 
 
-def _expire(reply: asyncio.Future[Any], dest: str, body: dict[str, Any]) -> None:
+def _expire(reply: asyncio.Future[Any], request: Message, body: dict[str, Any]) -> None:
     if not reply.done():
-        reply.set_exception(CallTimeout(f"{dest} did not answer {body.get('type')!r}"))
+        error = CallTimeout(f"{request.dest} did not answer {body.get('type')!r}")
+        vars(error)[ORIGIN] = request
+        reply.set_exception(error)
 
 
 def _decode_reply(message: Message) -> dict[str, Any]:

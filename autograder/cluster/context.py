@@ -24,7 +24,7 @@ Endpoint = Callable[[Message], None]
 
 
 class _Network(Protocol):
-    def send(self, now: int, src: str, line: Raw, operation: int | None = None, /) -> object: ...
+    def send(self, now: int, src: str, line: Raw, operation: int | None = None, /) -> Message: ...
 
 
 class _Scheduler(Protocol):

@@ -10,6 +10,7 @@ ASSERTIONS_DISABLED = (
     "Python is skipping assert statements, so incorrect programs would pass. "
     "Unset PYTHONOPTIMIZE, and run Python without -O."
 )
+ORIGIN = "origin"  # the attribute of an `RPCError` that holds the message or operation behind it
 
 
 class ClusterError(Exception):

@@ -269,8 +269,8 @@ class Network:
         are = "is" if len(nodes) == 1 else "are each"
         return self.rule(rule, what=f"{', '.join(nodes)} {are} isolated")
 
-    def send(self, now: int, src: str, line: msgspec.Raw, operation: int | None = None) -> None:
-        """Send a message into the network.
+    def send(self, now: int, src: str, line: msgspec.Raw, operation: int | None = None) -> Message:
+        """Send a message into the network, and return it.
 
         Args:
             now: The time of sending, in microseconds.
@@ -287,9 +287,10 @@ class Network:
         if not delays:
             self._trace.add(now, "drop", message.dest, message, "lost")
         elif self._holds and any(hold.take(message) for hold in self._holds):
-            return
+            return message
         for delay in delays:
             self._cluster.scheduler.deliver_at(now + delay + int(self.latency * 1e6), message)
+        return message
 
     def _read(self, src: str, line: msgspec.Raw, operation: int | None) -> Message:
         try:

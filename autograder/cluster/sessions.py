@@ -12,7 +12,7 @@ from autograder.base.sanitize import line
 from autograder.base.wording import short
 from autograder.checkers.history import Operation
 from autograder.cluster.context import Context
-from autograder.cluster.errors import NodeFault, SessionLost
+from autograder.cluster.errors import ORIGIN, NodeFault, SessionLost
 from autograder.cluster.member import Member
 from labs.node.errors import RPCError
 from labs.node.hosts.control import Frame, Invocation, Response
@@ -154,7 +154,11 @@ class Invocations:
         if not member.running:
             raise SessionLost(f"the process of {session.id} is down")
         number = cluster.history.begin(session.id, name, args, cluster.engine.now, member.id)
-        return await self._submit(member, Invocation(number, session.number, name, list(args)))
+        try:
+            return await self._submit(member, Invocation(number, session.number, name, list(args)))
+        except RPCError as error:
+            vars(error)[ORIGIN] = cluster.history[number]
+            raise
 
     async def ask(
         self, member: Member, name: str, args: tuple[Any, ...]

@@ -290,7 +290,7 @@ def _build_verdict(
         else cite_rules(item.obj, lab_name(item.path)),
         infinite_loop=reported.infinite_loop,
         optional=is_optional(item.obj),
-        failure=failure,
+        failure=failure and _disclosed(failure, command),
         events=0 if passed else reported.length,
         enforces=enforced_rules(item.obj, lab_name(item.path)),
         findings=_distinct_findings(session, item, outcomes),
@@ -298,6 +298,11 @@ def _build_verdict(
         run=status,
         plan=str(plan) if command and plan is not None else "",
     )
+
+
+def _disclosed(failure: Failure, command: str) -> Failure:
+    """Return a failure for a verdict. A hidden test has no command, and its events stay secret."""
+    return failure if command else msgspec.structs.replace(failure, rejected=())
 
 
 def _distinct_findings(
@@ -308,7 +313,10 @@ def _distinct_findings(
     for outcome in outcomes:
         for finding in outcome.findings:
             command = session.command(item, outcome.seed, None)
-            repeatable = msgspec.structs.replace(finding, seed=outcome.seed, command=command)
+            failure = _disclosed(finding.failure, command)
+            repeatable = msgspec.structs.replace(
+                finding, failure=failure, seed=outcome.seed, command=command
+            )
             distinct.setdefault(_requirement(finding.failure), repeatable)
     return tuple(distinct.values())
 
@@ -317,10 +325,11 @@ def _with_minimized_run(
     verdict: TestVerdict, failed: Outcome, minimized: Candidate, command: str
 ) -> TestVerdict:
     """Return the verdict with the failure message and repeat command of the minimized run."""
+    failure = minimized.outcome.failure
     return msgspec.structs.replace(
         verdict,
         evidence=minimized.outcome.seen,
-        failure=minimized.outcome.failure,
+        failure=failure and _disclosed(failure, command),
         events=minimized.outcome.length,
         command=command,
         smaller=describe_reduction(failed, minimized),

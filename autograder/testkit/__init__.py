@@ -5,7 +5,7 @@ cannot import it. All other tests use `autograder.testing`.
 """
 
 from autograder.base.catalog import GIVEN, LABS, REPOSITORY, Lab, MissingSuite
-from autograder.base.failure import Failure, Kind, Rule
+from autograder.base.failure import Action, Failure, Kind, Rejected, Rule
 from autograder.base.verdict import Verdict
 from autograder.cluster import rules
 from autograder.cluster.cluster import Cluster
@@ -56,6 +56,7 @@ __all__ = [
     "GO",
     "LABS",
     "REPOSITORY",
+    "Action",
     "Broadcast",
     "Cluster",
     "CrashDecision",
@@ -80,6 +81,7 @@ __all__ = [
     "NodeFault",
     "Outcome",
     "PNCounter",
+    "Rejected",
     "Requirement",
     "Rule",
     "Run",

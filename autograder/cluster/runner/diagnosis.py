@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import dropwhile
 
 from msgspec.structs import replace
 
 from autograder.base.catalog import given_file
-from autograder.base.failure import Failure, Kind
+from autograder.base.failure import Action, Failure, Kind, Rejected
 from autograder.base.sanitize import line
 from autograder.checkers import Operation
 from autograder.cluster.cluster import Cluster
@@ -20,8 +21,10 @@ from autograder.cluster.errors import NodeFault
 from autograder.cluster.member import Member
 from autograder.cluster.runner.excerpt import MAX_WARNING
 from autograder.cluster.runner.recent_faults import recent_faults
+from autograder.cluster.runner.rejected import EventFinder, Rejectable, by_suspicion, origins
 from autograder.cluster.runner.tracebacks import sanitized_chain
-from autograder.cluster.runner.violation import Violation, record_of, timed_out
+from autograder.cluster.runner.violation import Violation, cited_events, record_of, timed_out
+from autograder.cluster.trace import Event
 from labs.node.errors import NodeError
 from labs.node.hosts.control import Raised
 from labs.node.hosts.load import split_program
@@ -32,17 +35,19 @@ STUB = re.compile(r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours 
 # Exceptions that no message or file from another program can cause.
 LOCAL_EXCEPTIONS = {"IndentationError", "ImportError", "NameError", "SyntaxError", "TabError"}
 _MAX_SUSPECTS = 12  # per program; a test may have thousands of clients
+_MAX_REJECTED = 5
 _MAX_STEP = 200  # characters
 _MAX_SUBJECT = 100  # characters; a node may have chosen the key
 _NO_ERROR = "The program raises no unexpected exception, and stays within the limits on resources."
 
 
-def diagnose(cluster: Cluster, error: Exception) -> Failure:
-    """Return the complete record of the error that ended a run."""
+def diagnose(cluster: Cluster, error: Exception, symptom: Exception | None = None) -> Failure:
+    """Return the complete record of the error that ended a run, or of the cause of a `symptom`."""
     failure = _with_exception(cluster, error, _base_record(error))
     if failure.kind is not Kind.UNCLASSIFIED:
         failure = _with_program(cluster, failure)
     evidence = error.evidence if isinstance(error, Violation) else ()
+    failure = _with_rejected(cluster, failure, error, symptom)
     if failure.moment is None and not timed_out(error):
         failure = replace(failure, moment=_end_of(evidence, failure.kind))
     is_stall = failure.kind is Kind.PROGRESS
@@ -64,6 +69,60 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
 def exception_name(summary: str) -> str:
     """Return the type of the exception in the first line of a node's fault, or "" if it has none."""
     return match[1] if (match := _EXCEPTION.search(summary)) else ""
+
+
+def _with_rejected(
+    cluster: Cluster, failure: Failure, error: Exception, symptom: Exception | None
+) -> Failure:
+    """Add the events that the check passed, followed by those that it and its symptom imply."""
+    if failure.stub or failure.rejected:
+        return failure
+    files = _files_by_id(cluster)
+    finder = EventFinder(cluster.trace.events, cluster.history, files)
+
+    def find(rejected: Sequence[Rejectable]) -> list[Rejected]:
+        return [*filter(None, map(finder.find, rejected[:_MAX_REJECTED]))]
+
+    passed = find([*cited_events(failure), *_missed_reset(cluster, failure)])
+    implied = find(_implied_by(error, failure.kind))
+    if symptom and symptom is not error:
+        implied += find([*cited_events(record_of(symptom)), *_implied_by(symptom, failure.kind)])
+    if not passed:
+        # A correct clerk may only have returned the wrong reply of the server that is at fault.
+        implied = [*dropwhile(lambda each: _is_innocent(each.node, failure, files), implied)]
+    elif failure.moment is None and _is_output(cluster, passed[0]) and not timed_out(error):
+        failure = replace(failure, moment=passed[0].time)
+    return replace(failure, rejected=tuple(dict.fromkeys(passed + implied))[:_MAX_REJECTED])
+
+
+def _is_output(cluster: Cluster, rejected: Rejected) -> bool:
+    """Return whether an event is a mistake in itself, and not the start of a wait."""
+    if rejected.operation is not None:
+        return cluster.history[rejected.operation].returned is not None
+    return rejected.action not in (Action.RECEIVED, Action.RETURNED)
+
+
+def _implied_by(error: Exception, kind: Kind) -> list[Rejectable]:
+    evidence = error.evidence if isinstance(error, Violation) else ()
+    return [*by_suspicion(evidence, is_stall=kind is Kind.PROGRESS), *origins(error)]
+
+
+def _missed_reset(cluster: Cluster, failure: Failure) -> list[Event]:
+    """Return the delivery that a check has named with the keyword `missed_reset`."""
+    events = cluster.trace.events if failure.missed_reset else []
+    return [e for e in events if e.kind == "deliver" and (e.node, e.now) == failure.missed_reset]
+
+
+def _is_innocent(id: str, failure: Failure, files: dict[str, tuple[str, ...]]) -> bool:
+    if failure.at_fault:
+        return id != failure.at_fault
+    return bool(failure.files and files[id]) and {*failure.files}.isdisjoint(files[id])
+
+
+def _files_by_id(cluster: Cluster) -> dict[str, tuple[str, ...]]:
+    """Return the student's files in each node or client that runs any, and in each client's process."""
+    found = {id: files for files, ids in _programs(cluster).items() for id in ids}
+    return found | {each.member.id: found[each.id] for each in cluster.sessions if each.id in found}
 
 
 def _end_of(evidence: tuple[Operation, ...], kind: Kind) -> int | None:

@@ -159,7 +159,7 @@ def _judge_failure(cluster: Cluster, error: Exception, has_ended: bool = True) -
             cause = find_cause(cause) or cause
         except Exception as bug:  # the check has still failed, and its own message is true
             trouble = f"\n({DIAGNOSIS_FAILED}: {type(bug).__name__} at {_failure_location(bug)})"
-    failure = stored_form(diagnose(cluster, cause))
+    failure = stored_form(diagnose(cluster, cause, error))
     tasks, failed = describe_tasks(cluster.members.values(), error) if has_ended else ("", ())
     message = _explain(cluster, cause, error, failure) + trouble
     stack = error.traceback.rstrip() if isinstance(error, NodeFault) else ""

@@ -6,17 +6,19 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from itertools import count
-from typing import Self, TypedDict, Unpack
+from typing import Self, TypedDict, TypeVar, Unpack
 
-from msgspec.structs import astuple
+from msgspec.structs import astuple, replace
 
 from autograder.base.failure import Failure, Kind, Rule
 from autograder.base.verdict import Verdict
 from autograder.checkers import Model, Operation, check
 from autograder.checkers.finding import Dependency
 from autograder.cluster.errors import HarnessFault, Unfinished
+from autograder.cluster.runner.rejected import Rejectable, Rejectables, as_tuple
 from labs.node.errors import CallTimeout, NodeError
 
+ErrorT = TypeVar("ErrorT", bound=BaseException)
 _RECORD = "failure_record"  # the attribute of an exception that holds its `Failure`
 
 
@@ -29,6 +31,7 @@ class Facts(TypedDict, total=False):
     details: Mapping[str, int | str]
     moment: int | None
     subjects: Iterable[str]
+    rejected: Rejectables
     missed_reset: tuple[str, int] | None
 
 
@@ -63,8 +66,14 @@ class Violation(AssertionError):
 class Requirement:
     """One demand of a handout's rule. A rule may make several demands of different kinds.
 
-    Each method takes the fields `at_fault`, `involved`, `files`, `details`, `moment`, `subjects` and
-    `missed_reset` of `Failure` as keyword arguments.
+    Each method takes the fields `at_fault`, `involved`, `files`, `details`, `moment`, `subjects`,
+    `rejected` and `missed_reset` of `Failure` as keyword arguments.
+
+    `rejected` is the event that the message describes, from which the debugger starts: an `Event`
+    of the trace, a `Message`, an `Operation`, or a list of them with the most important first. A
+    message to the student's node from one of the test's own counts as an input that had no effect.
+    The default comes from the `evidence`, or from a request that has failed. Unless it is an input,
+    the first event also supplies the default `moment`.
 
     Pass `at_fault` only if no bug in another program could have caused
     the observation. If only one node runs the student's code, it is at fault by default.
@@ -136,13 +145,20 @@ class Requirement:
             missed_reset=facts.get("missed_reset"),
             clause=self.clause if self.rule else "",
             requirement=self,
+            events=as_tuple(facts.get("rejected")),
         )
 
 
 class _Citation(Failure, frozen=True, kw_only=True):
-    """A record that has its `Requirement`, for the diagnoses of a run. A verdict stores the rest."""
+    """A record with the check's own objects, for the diagnoses of a run. A verdict stores the rest.
+
+    Attributes:
+        requirement: The broken requirement.
+        events: The objects from which `diagnose` derives `rejected`.
+    """
 
     requirement: Requirement
+    events: tuple[Rejectable, ...]
 
 
 def cited_requirement(error: BaseException) -> Requirement | None:
@@ -150,9 +166,28 @@ def cited_requirement(error: BaseException) -> Requirement | None:
     return record.requirement if isinstance(record := record_of(error), _Citation) else None
 
 
+def cited_events(record: Failure | None) -> tuple[Rejectable, ...]:
+    """Return the objects that a failed check has passed as `rejected`."""
+    return record.events if isinstance(record, _Citation) else ()
+
+
+def with_rejected(record: Failure, rejected: Rejectables) -> Failure:
+    """Return a check's record with further rejected events, which follow the check's own."""
+    if not isinstance(record, _Citation):
+        return record
+    return replace(record, events=(*record.events, *as_tuple(rejected)))
+
+
+def add_rejected(error: ErrorT, rejected: Rejectables) -> ErrorT:
+    """Add rejected events to the record of a failed check, and return its exception."""
+    if record := record_of(error):
+        attach_record(error, with_rejected(record, rejected))
+    return error
+
+
 def stored_form(record: Failure) -> Failure:
-    """Return a record without the requirement that `cited_requirement` reads."""
-    return Failure(*astuple(record)[:-1]) if isinstance(record, _Citation) else record
+    """Return a record without the objects that `cited_requirement` and `cited_events` read."""
+    return Failure(*astuple(record)[:-2]) if isinstance(record, _Citation) else record
 
 
 def attach_record(error: BaseException, failure: Failure) -> None:

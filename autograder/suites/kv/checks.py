@@ -143,8 +143,11 @@ class ObservedAttempts:
         has_reason = bool(self._codes) or [*versions] != [operation.args[2]]
         return has_reason and not any(put in self.calls for put in puts)
 
-    def _blame(self, broken: Requirement, proof: str, moment: int | None = None) -> Mistake:
-        return Mistake(broken, proof, self._operation.client, moment, evidence=(self._operation,))
+    def _blame(self, broken: Requirement, proof: str, request: Call | None = None) -> Mistake:
+        """Return the clerk's mistake in one request, or else in the operation's outcome."""
+        operation = self._operation
+        rejected = [request.message if request else None, operation]
+        return Mistake(broken, proof, operation.client, evidence=(operation,), rejected=rejected)
 
     def _blame_outcome(self, broken: Requirement, now: int) -> Mistake:
         operation = self._operation
@@ -160,7 +163,7 @@ class ObservedAttempts:
             proof += (
                 f" Another operation, {retried[-1].client}'s {retried[-1]}, had lost a message."
             )
-        return self._blame(broken, proof, now)
+        return self._blame(broken, proof)
 
     def _other_request(self) -> Mistake | None:
         """Return the mistake of a call that has sent the request of another call."""
@@ -194,7 +197,7 @@ class ObservedAttempts:
         client = self._operation.client
         verb = "retried with" if self._times[0] < call.sent else "sent"
         request = f"{describe_request(call.body)} to {call.message.dest}"
-        return self._blame(broken, f"For {self._operation}, {client} {verb} {request}.", call.sent)
+        return self._blame(broken, f"For {self._operation}, {client} {verb} {request}.", call)
 
     def long_pause(self) -> Mistake | None:
         """Return the mistake of a clerk that has waited too long for its next attempt."""
@@ -206,7 +209,10 @@ class ObservedAttempts:
             return None
         # lost, and then no attempt for 6 s
         proof = f"The clerk was silent for {pause:.1f} s. {self}{self.timing}"
-        return self._blame(req.RETRY_INTERVAL, proof, end)
+        retry = next(
+            (call for call in (*self.calls, *self._from_own_task) if call.sent == end), None
+        )
+        return self._blame(req.RETRY_INTERVAL, proof, retry)._replace(moment=end)
 
     def high_rate(self) -> Mistake | None:
         """Return the mistake of a clerk that has sent too many attempts in a second."""
@@ -214,7 +220,7 @@ class ObservedAttempts:
             if (span := (last.sent - first.sent) / 1e6) < 0.99:  # timers may round a period down
                 # 51 attempts in 0.5 s, because each one times out after 10 ms
                 proof = f"The clerk sent {MAX_REQUEST_RATE + 1} requests in {span:.2f} s. {self}"
-                return self._blame(req.REQUEST_RATE, proof, last.sent)
+                return self._blame(req.REQUEST_RATE, proof, last)
         return None
 
     def _wrong_error(self) -> Requirement | None:

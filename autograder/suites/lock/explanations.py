@@ -22,7 +22,7 @@ from autograder.suites.lock.requirements import (
 from autograder.suites.support.explanations.causes import cites, evidence_of
 from autograder.suites.support.explanations.last_requests import brief, describe_requests
 from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire
-from autograder.testkit import Requirement
+from autograder.testkit import Message, Requirement
 
 _SETTLED = 2_000_000  # microseconds in which a client should have acted on a reply
 # The microseconds after which each of these operations cancels its acquire.
@@ -69,6 +69,7 @@ class Write(NamedTuple):
     now: int
     found: int  # the key's version when the put arrived
     maybe: bool
+    message: Message
 
     @property
     def is_late(self) -> bool:
@@ -132,8 +133,8 @@ class Causes:
         if any(each.lost and each.body.type == "put" for each in self._calls(call)):
             text += "\nThe clerk must raise Maybe if its retry of a put is rejected."
         if sure and self._has_proof:
-            return Mistake(broken, text, call.client, call.returned)
-        return Mistake(broken, text)
+            return Mistake(broken, text, call.client, rejected=call)
+        return Mistake(broken, text, rejected=call)
 
     # ---- two holders -----------------------------------------------------------------------------
 
@@ -188,7 +189,7 @@ class Causes:
             proof += ". Its earlier put had raised Maybe, but had been applied too"
         broken = {"release": req.RELEASES_OWN, "forget": req.NO_TAKEOVER}
         mistake = self.blame(broken.get(culprit.name, req.CANCELS_SAFELY), proof, culprit)
-        return mistake._replace(moment=write.sent)
+        return mistake._replace(rejected=[write.message, culprit])
 
     def _unearned(self, acquire: Operation) -> Mistake | None:
         """Explain an acquire that returned although none of its puts was applied."""
@@ -216,7 +217,7 @@ class Causes:
                 # c1 puts the ID "1". c2's put of "1" is rejected, and c2 reads "1" as its own ID.
                 both = f"{other} and {acquire.client} (in {acquire.node})"
                 mistake = self.blame(req.UNIQUE_ID, f"{both} both put {brief(read.value)}", acquire)
-                return mistake._replace(moment=calls[0].sent)
+                return mistake._replace(moment=calls[0].sent, rejected=[puts[-1].message, acquire])
             # c2 reads c1's ID again and again, and finally gives up waiting and returns.
             proof += f", after reading {brief(read.value)}, which {other} had stored"
         return self.blame(req.WINS_FIRST, proof, acquire)
@@ -239,7 +240,8 @@ class Causes:
             f"had stored as version {later.found}, {(later.now - earlier.now) / 1e6:.3f} s earlier"
         )
         broken = req.ONE_HOLDER if self._is_running(owner) else req.NO_TAKEOVER
-        return self.blame(broken, proof, taker, self._is_claim(later))._replace(moment=later.sent)
+        mistake = self.blame(broken, proof, taker, self._is_claim(later))
+        return mistake._replace(rejected=[later.message, taker])
 
     # ---- long waits ------------------------------------------------------------------------------
 
@@ -255,7 +257,9 @@ class Causes:
             return self.blame(req.ACQUIRES, "", waiter)
         if not (calls := self._calls(waiter)):
             # c1's acquire sleeps past the deadline before its first get.
-            return Mistake(req.ACQUIRES, f"{describe(waiter)} has sent no request.")
+            return Mistake(
+                req.ACQUIRES, f"{describe(waiter)} has sent no request.", rejected=waiter
+            )
         key = ([call for call in calls if call.body.type == "get"] or calls)[-1].body.key
         if not (writes := [write for write in self._applied if write.body.key == key]):
             # c1's gets keep raising KeyDoesNotExist, and it never puts.
@@ -347,7 +351,11 @@ def _read_writes(wire: Wire) -> list[Write]:
         if call.operation and call.body.type == "put" and call.arrived is not None:
             found, maybe = versions.setdefault(call.body.key, 0), call.message.number in maybes
             versions[call.body.key] += call.body.version == found
-            writes.append(Write(call.operation, call.body, call.sent, call.arrived, found, maybe))
+            writes.append(
+                Write(
+                    call.operation, call.body, call.sent, call.arrived, found, maybe, call.message
+                )
+            )
     return writes
 
 

@@ -97,6 +97,7 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
                 involved=[other.id],
                 at_fault=client.id,
                 moment=cluster.history[-1].invoked,
+                rejected=cluster.history[-1],
             )
         await sections.leave(client, "a")
         if len(stored) > HOLDERS - 100:  # a later object must not inherit the ID
@@ -107,6 +108,7 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
             f"one task of {client.id} acquired two Lock objects with the name 'b' without a release; "
             "expected the second object to wait",
             at_fault=client.id,
+            rejected=cluster.history[-1],
         )
 
 

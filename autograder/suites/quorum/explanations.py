@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from autograder.base.wording import short
+from autograder.cluster.runner.rejected import Receipt
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.harness.fakes import (
@@ -15,7 +16,7 @@ from autograder.suites.quorum.harness.fakes import (
     reply_in,
     request_in,
 )
-from autograder.testkit import Cluster, Kind, NodeFault, Violation
+from autograder.testkit import Cluster, Kind, Message, NodeFault, Violation
 
 _SILENCE = 1_000_000  # microseconds; far more than a replica may take
 
@@ -47,9 +48,7 @@ def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | No
     strings = {"", *(text for operation in cluster.history for text in operation.args)}
     requests: dict[tuple[str, int | None], QueryRequest | StoreRequest] = {}
     stored: set[tuple[str, Entry]] = set()
-    for now, message in (
-        (e.now, e.message) for e in cluster.trace.events if e.kind == "send" and e.message
-    ):
+    for message in (e.message for e in cluster.trace.events if e.kind == "send" and e.message):
         sender = message.src
         if message.dest in replicas:
             request = requests[sender, message.msg_id] = request_in(message)
@@ -60,7 +59,7 @@ def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | No
             for name, text in fields.items():
                 if text not in strings:
                     sentence = f"{sender} sent the {name} {short(text)}, which no operation has"
-                    return req.KEEPS_STRINGS.broken(sentence, at_fault=sender, moment=now)
+                    return req.KEEPS_STRINGS.broken(sentence, at_fault=sender, rejected=message)
         elif (query := requests.get((message.dest, message.in_reply_to))) and (
             entry := reply_in(message)
         ):
@@ -70,28 +69,31 @@ def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | No
                 return broken.broken(
                     f"{sender} reported {entry} for key {short(query.key)}, which no Store had",
                     at_fault=sender,
-                    moment=now,
+                    rejected=message,
                 )
     return None
 
 
 def _missing_reply(cluster: Cluster, replicas: Collection[str]) -> Violation | None:
     """Find a request that a running replica rejected or never answered."""
-    waiting: dict[tuple[str, str, int | None], tuple[int, str]] = {}
+    waiting: dict[tuple[str, str, int | None], tuple[int, Message]] = {}
     for event in cluster.trace.events:
         if (message := event.message) is None:
             if event.kind in ("crash", "start"):
                 waiting = {id: request for id, request in waiting.items() if id[0] != event.node}
         elif event.kind == "deliver" and message.dest in replicas:
             request_in(message)  # a replica may reject a malformed request
-            waiting[message.dest, message.src, message.msg_id] = event.now, message.type
+            waiting[message.dest, message.src, message.msg_id] = event.now, message
         elif event.kind == "send":
-            _, type = waiting.pop((message.src, message.dest, message.in_reply_to), (0, ""))
+            _, request = waiting.pop((message.src, message.dest, message.in_reply_to), (0, None))
+            type = request.type if request else ""
             if type and message.type != f"{type}_ok":
                 sentence = f"{message.src} replied to a {type.title()} with {short(message.type)}"
-                return req.REPLIES.broken(sentence, at_fault=message.src, moment=event.now)
-    for (replica, _, _), (since, type) in waiting.items():
+                return req.REPLIES.broken(sentence, at_fault=message.src, rejected=event)
+    for (replica, _, _), (since, request) in waiting.items():
         if cluster.engine.now - since > _SILENCE:
-            sentence = f"{replica} did not reply to a {type.title()}"
-            return req.REPLIES.broken(sentence, at_fault=replica, moment=since)
+            sentence = f"{replica} did not reply to a {request.type.title()}"
+            return req.REPLIES.broken(
+                sentence, at_fault=replica, moment=since, rejected=Receipt(request)
+            )
     return None

@@ -404,6 +404,8 @@ APPLIES_ONLY_COMMITTED = _safety(
     "accepted, which first replaces any conflicting entries.",
 )
 
+# A second vote in a term breaks one of these.
+ABOUT_THE_VOTE = ONE_VOTE, ONE_VOTE_DESPITE_FAULTS, SAVES_VOTE
 # A scripted test that cites one of these also lists the last changes to the server's log.
 ABOUT_THE_LOG = {
     *(ACCEPTS_ENTRIES, MERGES_ENTRIES, KEEPS_ENTRIES, SAVES_ENTRIES, SAME_ENTRIES),

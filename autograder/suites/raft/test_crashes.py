@@ -54,14 +54,16 @@ async def test_vote_survives(cluster: Cluster) -> None:
         first = await harness.vote("n2", term)
         if not first.vote_granted:
             raise req.GRANTS_VOTE.broken(
-                f"n1 replied {first} to the first candidate of term {term}; expected it to grant the vote"
+                f"n1 replied {first} to the first candidate of term {term}; expected it to grant the vote",
+                rejected=harness.sending(first),
             )
         await _restart_after(harness, crash)
         old = await harness.vote("n4", term - 1)
         if old.term < term:
             unmet = req.SAVES_TERM if old.term < first.term else req.ADOPTS_TERM
             raise unmet.broken(
-                f"n1 was in term {term}, and after a restart it replied with term {old.term}"
+                f"n1 was in term {term}, and after a restart it replied with term {old.term}",
+                rejected=harness.sending(old),
             )
         event = f"n1 voted for n2 in term {term}, and was restarted"
         await harness.must_keep_vote("n3", term, event, req.ONE_VOTE_DESPITE_FAULTS, (0, 0))
@@ -74,7 +76,8 @@ async def test_vote_survives(cluster: Cluster) -> None:
     old = await harness.vote("n4", 299)  # a term must be saved only once a reply depends on it
     if old.term < 300:
         raise req.ADOPTS_TERM.broken(
-            f"n1 received replies of term 300, and then replied with term {old.term}"
+            f"n1 received replies of term 300, and then replied with term {old.term}",
+            rejected=[harness.arrival(Vote(300, False)), harness.sending(old)],
         )
     await harness.restart()
     await harness.extend("a")
@@ -98,6 +101,7 @@ async def test_log_survives(cluster: Cluster) -> None:
         raise req.APPLIES_ONLY_COMMITTED.broken(
             f"after a restart, n1 applied {harness.commands}, although no leader has committed an entry",
             details={"action": "applied"},
+            rejected=harness.application(harness.commands[0]),
         )
     event = "n1 acknowledged four entries, and after a restart it"
     await harness.must_accept(
@@ -138,14 +142,18 @@ async def test_disk_before_answer(cluster: Cluster) -> None:
     cluster.crash_sending(harness.server, "vote")
     voted = await attempt(harness.vote("n2", 100))
     if not voted:
-        raise req.GRANTS_VOTE.broken("n1 did not vote for the first candidate of term 100")
+        raise req.GRANTS_VOTE.broken(
+            "n1 did not vote for the first candidate of term 100", rejected=harness.last_response
+        )
     await cluster.restart(harness.server)
     event = "n1 crashed as it sent n2 its vote in term 100, and was restarted"
     await harness.must_keep_vote("n3", 100, event, req.ONE_VOTE_DESPITE_FAULTS, (0, 0))
     cluster.crash_sending(harness.server, "appended")
     acknowledged = await attempt(harness.append("n2", 101, A))
     if not acknowledged:
-        raise req.ACCEPTS_ENTRIES.broken("n1 did not accept the first entry of its log")
+        raise req.ACCEPTS_ENTRIES.broken(
+            "n1 did not accept the first entry of its log", rejected=harness.last_response
+        )
     await cluster.restart(harness.server)
     event = "n1 crashed as it acknowledged entry 1, and after a restart it"
     await harness.must_accept("n2", 102, after=(1, 100), event=event, lost=req.SAVES_ENTRIES)
@@ -179,7 +187,8 @@ async def test_leader_has_what_it_commits(cluster: Cluster) -> None:
     status = await harness.status()
     if status.leads:
         raise req.RESTARTS_AS_FOLLOWER.broken(
-            f"n1 was the leader, and after a restart it reports {status}; expected a follower"
+            f"n1 was the leader, and after a restart it reports {status}; expected a follower",
+            rejected=harness.last_start,
         )
     last = await harness.last_entry()
     if last[0] < place[0]:
@@ -225,6 +234,7 @@ async def test_full_disk_of_a_leader(cluster: Cluster) -> None:
             "is the leader of that term",
             involved=["n2"],
             details={"led": term},
+            rejected=harness.last_input,
         )
 
 

@@ -54,17 +54,20 @@ async def test_silence_starts_an_election(cluster: Cluster) -> None:
     first = await harness.next(RequestVote)
     if first.candidate_id != "n1":
         raise req.REQUESTS_VOTES.broken(
-            f"n1 sent RequestVote with candidate_id={first.candidate_id!r}; expected 'n1'"
+            f"n1 sent RequestVote with candidate_id={first.candidate_id!r}; expected 'n1'",
+            rejected=harness.sending(first),
         )
     if first.term <= 0:
         raise req.REQUESTS_VOTES.broken(
-            f"n1 started an election for term {first.term}; expected a term after 0"
+            f"n1 started an election for term {first.term}; expected a term after 0",
+            rejected=harness.sending(first),
         )
     await asyncio.sleep(REACTION_TIME)
     asked = {request.peer for request in harness.requests(RequestVote)}
     if asked != set(harness.peers):
         raise req.REQUESTS_VOTES.broken(
-            f"n1 sent RequestVote to {sorted(asked)}; expected {harness.peers}"
+            f"n1 sent RequestVote to {sorted(asked)}; expected {harness.peers}",
+            rejected=harness.sending(first),
         )
 
 
@@ -88,6 +91,7 @@ async def _votes_keep_it_quiet(harness: Harness, first_term: int) -> None:
         await asyncio.sleep(HEARTBEAT_INTERVAL)
         if election := harness.election(after_term=first_term):
             raise term_rules.needless_election(
+                harness,
                 req.VOTER_WAITS if granted == asked else req.GRANTS_VOTE,
                 election,
                 "an up-to-date candidate requested its vote in a new term every 0.05 s; "
@@ -252,7 +256,7 @@ async def test_leader_is_heard(cluster: Cluster) -> None:
                 )
         if election := harness.election(term, began):
             why = f"it was the leader of term {term} and every follower replied"
-            raise term_rules.needless_election(req.STABLE_LEADER, election, why)
+            raise term_rules.needless_election(harness, req.STABLE_LEADER, election, why)
     for silent in cases(cluster, {"n2 and n3 stop replying": ("n2", "n3")}):
         await _keep_contact_despite(harness, silent)
 
@@ -282,7 +286,8 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
     if not vote.vote_granted:
         raise req.GRANTS_VOTE.broken(
             f"n1 replied {vote} to the very first candidate, whose log is empty like its own; "
-            "expected it to grant the vote"
+            "expected it to grant the vote",
+            rejected=harness.sending(vote),
         )
     await vote_rules.one_vote(harness, nothing)
     for become in cases(cluster, term_rules.ACTIVE_ROLES):
@@ -294,6 +299,7 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
                 f"n1 was the leader of term {term} and rejected a candidate of that term; now it "
                 f"reports {status}; expected no change",
                 details={"led": term},
+                rejected=harness.last_input,
             )
     await role_changes.keeps_vote(harness, role_changes.ELECTIONS)
 
@@ -313,7 +319,8 @@ async def test_later_term_frees_the_vote(cluster: Cluster) -> None:
         unmet = req.GRANTS_VOTE if later.term == 101 else req.ADOPTS_TERM
         raise unmet.broken(
             f"n1 replied {first} to n2, and then {later} to n3, the first candidate of term 101; "
-            f"expected {Vote(101, True)}, because all logs are empty"
+            f"expected {Vote(101, True)}, because all logs are empty",
+            rejected=harness.sending(later),
         )
     await harness.must_keep_vote("n4", 101, "n1 voted for n3 in term 101")
     await vote_rules.must_grant_again(harness, "n3", 101, (0, 0))
@@ -327,7 +334,8 @@ async def _must_reject_earlier_term(harness: Harness, peer: str, term: int) -> N
     if vote != Vote(term, False):
         raise req.REJECTS_OLD_TERM.broken(
             f"n1 received RequestVote of term {term}, and then replied {vote} to a candidate of term "
-            f"{term - 1}; expected {Vote(term, False)}"
+            f"{term - 1}; expected {Vote(term, False)}",
+            rejected=harness.sending(vote),
         )
 
 
@@ -385,10 +393,12 @@ async def test_old_votes_do_not_count(cluster: Cluster) -> None:
             f"n1 reports that it is the leader of term {status.term}, but its only votes were for term "
             f"{old.term}",
             details={"led": status.term},
+            rejected=harness.arrival(Vote(old.term, True)),
         )
     if status.term < new.term:
         raise req.TERM_NEVER_DECREASES.broken(
-            f"n1 was in term {new.term}, and after replies of term {old.term} it is in term {status.term}"
+            f"n1 was in term {new.term}, and after replies of term {old.term} it is in term {status.term}",
+            rejected=harness.arrival(Vote(old.term, True)),
         )
     await stale_replies(harness, nothing, RequestVote)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.explanations.evidence import missed_reset, start_of_leadership
+from autograder.suites.raft.explanations.rejected import early_election, leadership
 from autograder.suites.raft.harness.exchanges import exchanges
 from autograder.suites.raft.harness.group import REQUEST_TYPES, start
 from autograder.testkit import Cluster, enforces, points
@@ -31,7 +31,7 @@ async def test_quiet_group(cluster: Cluster) -> None:
     status = await group.look(leader)
     if status != (term, True):
         calls = exchanges(cluster)
-        cause, missed = "", None
+        cause = ""
         if vote := next((each for each in calls if each.request.term > term), None):
             heard = (e.arrived for e in calls if e.dest == vote.src and e.arrived <= vote.sent)
             pause = (
@@ -39,14 +39,12 @@ async def test_quiet_group(cluster: Cluster) -> None:
             )
             when = " itself" if vote.src == leader.id else pause
             cause = f"\n{vote.src} started the next election{when}."
-            missed = missed_reset(calls, vote.src, vote.sent)
         raise req.STABLE_LEADER.broken(
             f"{leader.id} was the leader of term {term}, and after 3 s without faults it reports {status}; "
             f"expected no change{cause}",
             involved=[leader.id],
             details={"led": term},
-            moment=vote.sent if vote else None,
-            missed_reset=missed,
+            rejected=early_election(calls, vote) if vote else None,
         )
     requests = group.sent(began, *REQUEST_TYPES)
     if requests > 3 * _MAX_GROUP_IDLE_RATE:
@@ -77,11 +75,12 @@ async def test_leaders_come_and_go(cluster: Cluster) -> None:
         for server in group.reachable:
             status = await group.look(server)
             if status.leads and status.term > term:
+                led = leadership(exchanges(cluster), server.id, status.term)
                 raise req.LEADS_BY_MAJORITY.broken(
                     f"four of seven servers are isolated, but {server.id} reports that it is the "
                     f"leader of the new term {status.term}; expected no new leader",
                     at_fault=server.id,
                     details={"led": status.term},
-                    moment=start_of_leadership(exchanges(cluster, server.id), status.term),
+                    rejected=[each.request_message for each in led[:1]],
                 )
     await group.leader()

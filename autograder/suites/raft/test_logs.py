@@ -65,6 +65,7 @@ async def test_follower_applies_in_order(cluster: Cluster) -> None:
         raise req.APPLIES_ONLY_COMMITTED.broken(
             f"n1 applied {harness.commands} although leaderCommit was 0; expected it to apply nothing",
             details={"action": "applied"},
+            rejected=harness.application(harness.commands[0]),
         )
     await harness.must_accept("n3", 4, _C, after=(2, 1), commit=2)
     await harness.must_match()
@@ -167,7 +168,8 @@ async def _must_adopt_a_rejected_term(harness: Harness) -> None:
     if vote.term < term:
         raise req.ADOPTS_TERM.broken(
             f"n1 was a candidate, and replied {vote} to a candidate of term {term} with an empty log; "
-            "expected the new term in the reply"
+            "expected the new term in the reply",
+            rejected=harness.sending(vote),
         )
 
 
@@ -206,6 +208,7 @@ async def test_refused_candidate(cluster: Cluster) -> None:
         raise req.LEADS_BY_MAJORITY.broken(
             f"{event}; now n1 reports that it is the leader of that term",
             details={"led": term + 10},
+            rejected=harness.last_input,
         )
     if not status.leads:  # a leader may disregard candidates (§6)
         await harness.must_start_election_after(term, event)
@@ -299,6 +302,7 @@ async def test_batch_is_filled_again(cluster: Cluster) -> None:
             f"the service submitted {command} and then cleared its lists; n1 applied "
             f"{', '.join(map(short, harness.commands))}; expected the command as it was submitted",
             details={"action": "applied"},
+            rejected=harness.last_change,
         )
     for check in cases(cluster, leader_rules.FROM_APPLY):
         await check(harness)
@@ -450,6 +454,7 @@ async def _acknowledgments_of_an_old_term(cluster: Cluster) -> None:
             f"other acknowledgments were for its overwritten log of term {old}",
             involved=["n4"],
             details={"action": "applied"},
+            rejected=harness.application(harness.commands[0]),
         )
 
 

@@ -136,7 +136,8 @@ async def test_restart_from_a_snapshot(cluster: Cluster) -> None:
     restored_count = await cluster.ask(harness.server, "began_with", type=int)
     if restored_count != 23:
         raise req.RESTORES_AT_START.broken(
-            f"when Raft's __init__ returned, the state machine had {restored_count} commands; expected 23"
+            f"when Raft's __init__ returned, the state machine had {restored_count} commands; expected 23",
+            rejected=harness.last_start,
         )
     await harness.must_accept("n2", 1, *entries(26, 26), after=(25, 1), commit=26)
     await harness.must_apply(*range(24, 27))
@@ -367,6 +368,7 @@ async def test_no_way_back(cluster: Cluster) -> None:
             f"n1 had applied five entries, and restored a snapshot up to entry {restored[0]}; "
             "expected it to ignore the snapshot",
             details={"action": "restored"},
+            rejected=harness.last_restore,
         )
     await harness.must_accept("n2", 1, *entries(6, 6), after=(5, 1), commit=6)
     await harness.must_apply(1, 2, 3, 4, 5, 6)
@@ -378,6 +380,7 @@ async def test_no_way_back(cluster: Cluster) -> None:
             f"n1 was the leader of term {term} and received InstallSnapshot of term 1; now it reports "
             f"{status}; expected no change",
             details={"led": term},
+            rejected=harness.last_input,
         )
     await _install(harness, 3, 1, term + 10)
     status = await harness.status()
@@ -387,6 +390,7 @@ async def test_no_way_back(cluster: Cluster) -> None:
             f"n1 was the leader of term {term} and received an old snapshot from the leader of term "
             f"{term + 10}; now it reports {status}; expected a follower",
             details={"led": term},
+            rejected=harness.last_input,
         )
     old = harness.log.snapshot("n3", harness.next_term(), (3, 1))
     await term_rules.starts_no_election(harness, old)
@@ -407,6 +411,7 @@ async def test_what_follows_a_snapshot(cluster: Cluster) -> None:
             "n1 has entry 5 of term 1, but accepted a heartbeat with prevLogIndex=5, prevLogTerm=2; "
             "expected a rejection",
             details={"index": 5},
+            rejected=harness.sending(other),
         )
     await _install(harness, 4, 2, term=3)
     stale = await harness.append("n2", 3, after=(5, 1))
@@ -415,6 +420,7 @@ async def test_what_follows_a_snapshot(cluster: Cluster) -> None:
             "n1 acknowledged a snapshot that conflicts with its entry 4, and then accepted a heartbeat "
             "with prevLogIndex=5, prevLogTerm=1; expected a rejection, because entry 5 must be deleted",
             details={"index": 4, "other_index": 5},
+            rejected=harness.sending(stale),
         )
 
 
@@ -456,11 +462,13 @@ async def test_leader_sends_a_snapshot(cluster: Cluster) -> None:
             f"n1 sent a snapshot that ends with {describe_entry(snapshot.last)}; expected entry 20 of "
             "term 1",
             details={"index": 20, "action": "snapshot"},
+            rejected=harness.sending(snapshot),
         )
     if snapshot.data != data:
         raise req.TRUE_SNAPSHOT.broken(
             f"n1 sent the snapshot {short(snapshot.data)}; expected {short(data)}",
             details={"action": "snapshot"},
+            rejected=harness.sending(snapshot),
         )
     await time_limits.must_reach_n3(harness, 25)
     await harness.extend()

@@ -98,6 +98,7 @@ def _blame(
         files=req.SERVER_FILES[::-1] if is_about_role or not exchange.reply else req.SERVER_FILES,
         involved=[exchange.request.src],
         moment=cluster.trace.events[position].now if exchange.reply else None,
+        rejected=exchange.response(cluster),
     )
 
 
@@ -129,7 +130,12 @@ def _diagnose_missing_snapshot(cluster: Cluster, error: Exception) -> Violation 
     if not exchanges or not _is_unsubmitted(exchanges[-1], exchanges):
         return None
     message = mistake_then_symptom(_describe_unlogged(cluster, exchanges[-1]), error)
-    return req.LEADER_SERVES.broken(message, at_fault=record.at_fault, files=req.SERVER_FILES)
+    return req.LEADER_SERVES.broken(
+        message,
+        at_fault=record.at_fault,
+        files=req.SERVER_FILES,
+        rejected=exchanges[-1].response(cluster),
+    )
 
 
 def _missing_result(
@@ -337,10 +343,10 @@ def diagnose_group(cluster: Cluster, error: Exception) -> Violation | None:
         wrong = req.OPERATION_ONCE if operation.name == "append" else req.LINEARIZABLE
         requirement = _SYMPTOMS.get(error.symptom, wrong)
     if requirement.rule == req.EXACTLY_ONCE and (mistake := find_wrong_id(cluster, operation)):
-        clerk, description, now = mistake
+        clerk, description, request = mistake
         message = mistake_then_symptom(description, error)
         return requirement.broken(
-            message, error.evidence, at_fault=clerk, files=req.CLERK_FILES, moment=now
+            message, error.evidence, at_fault=clerk, files=req.CLERK_FILES, rejected=request
         )
     message += f"\n{describe_attempts(cluster, operation)}"
     if requirement.rule == req.CLERK:

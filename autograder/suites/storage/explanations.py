@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from autograder.base.error_codes import STORAGE_DAMAGED
 from autograder.checkers import Operation
-from autograder.cluster.runner.violation import record_of
+from autograder.cluster.runner.violation import record_of, with_rejected
 from autograder.suites.storage import requirements as req
 from autograder.suites.storage.checks.conformance import describe_outcome, unexpected
 from autograder.suites.storage.checks.json_file import FILE, describe_content, is_json, problem_with
@@ -86,6 +86,7 @@ class Causes:
             lines.append(self._steps("the last put", culprit := puts[-1]))
         record = record_of(error) or record
         record = replace(record, at_fault=culprit.client, moment=self._end_of(culprit))
+        record = with_rejected(record, [culprit, own[-1]])
         return Violation("\n".join([str(error), *lines]), error.evidence).with_record(record)
 
     def _writers(

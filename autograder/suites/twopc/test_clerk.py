@@ -96,7 +96,7 @@ class _Servers:
                 f"the clerk sent over {_MAX_RATE} requests in 1 s; expected at most {_MAX_RATE}"
             )
         if problem:
-            self.cluster.engine.fail(broken.broken(problem))
+            self.cluster.engine.fail(broken.broken(problem, rejected=message))
         reply: dict[str, Any] = {"type": "get_ok", "value": self.entry[0], "version": self.entry[1]}
         if message.dest != f"{group}{self.leader}":
             reply = error_body(Unavailable.code, "it is not the leader")
@@ -132,6 +132,7 @@ class _Servers:
                 f"{clerk}'s get of {short(key)} returned {short(entry)}; expected the key's "
                 f"current value and version, {self.entry}",
                 at_fault=clerk.id,
+                rejected=clerk.last,
             )
 
     async def commit(self, clerk: Session, checks: dict[str, int], writes: dict[str, str]) -> None:
@@ -160,18 +161,21 @@ class _Servers:
                     f"{clerk}'s commit with {arguments} {observed} and {result}; expected a Transact "
                     "with a new ID for each call",
                     at_fault=clerk.id,
+                    rejected=clerk.last,
                 )
             if len(sent) != 1:
                 raise req.SAME_TRANSACT.broken(
                     f"{clerk}'s commit sent Transact with {len(sent)} new IDs; expected one ID, which "
                     "all of its retries share",
                     at_fault=clerk.id,
+                    rejected=clerk.last,
                 )
             if (sent[0].checks, sent[0].writes) != (checks, writes):
                 raise req.SAME_TRANSACT.broken(
                     f"{clerk} sent {sent[0]} with the checks {short(sent[0].checks)} and the writes "
                     f"{short(sent[0].writes)}; expected the arguments of commit, {arguments}",
                     at_fault=clerk.id,
+                    rejected=clerk.last,
                 )
             self._check_name(clerk, sent[0].client)
         expected = "returned" if self.commits else f"raised {error_name(TransactionConflict.code)}"
@@ -179,6 +183,7 @@ class _Servers:
             raise (req.TRUE_OUTCOME if has_outcome else req.RETRIES).broken(
                 f"{clerk}'s commit {result}; expected it to report the coordinator's outcome",
                 at_fault=clerk.id,
+                rejected=clerk.last,
             )
 
     def _check_name(self, clerk: Session, name: str) -> None:

@@ -39,7 +39,9 @@ def numbering_mistakes(wire: Wire) -> Iterator[Mistake]:
             f"{earlier.client} sent {describe_request(old)}. Then {sender} sent "
             f"{describe_request(new)}, with {which}."
         )
-        yield Mistake(broken, proof, operation.client, call.sent, evidence=(earlier, operation))
+        yield Mistake(
+            broken, proof, operation.client, evidence=(earlier, operation), rejected=call.message
+        )
 
 
 def _requests(wire: Wire) -> list[tuple[Operation, Call]]:

@@ -100,7 +100,7 @@ def _call_mistakes(wire: Wire) -> Iterator[Mistake]:
         if operation.name in OPERATIONS and (found := _compare(operation, sent[id(operation)])):
             requests = describe_requests(wire, operation, "It")
             proof = f"{operation.client}'s {operation} {found[1]}.\n{requests}"
-            yield Mistake(found[0], proof.strip(), operation.client, moment=operation.returned)
+            yield Mistake(found[0], proof.strip(), operation.client, rejected=operation)
 
 
 def _compare(operation: Operation, calls: list[Call]) -> tuple[Requirement, str] | None:

@@ -20,7 +20,6 @@ class _Exchange(NamedTuple):
     """A reply of the server. `status` is "new", "duplicate" or "old"."""
 
     position: int
-    now: int
     client: str
     request: StoreBody
     reply: StoreBody
@@ -39,11 +38,9 @@ class _Exchange(NamedTuple):
 
 def _exchanges(wire: Wire) -> Iterator[_Exchange]:
     """Yield the replies of the student's server to valid requests, and to those of the student's clerks."""
-    sends = (e for e in wire.cluster.trace.events if e.kind == "send" and e.node == wire.server)
-    times = (e.now for e in sends if e.message and e.message.in_reply_to is not None)
     latest: dict[str, int] = {}
     answered: set[StoreBody] = set()
-    for position, (now, (call, reply)) in enumerate(zip(times, wire.replies, strict=False)):
+    for position, (call, reply) in enumerate(wire.replies):
         request = call.body
         if request.type in OPERATIONS and (
             call.operation or (request.client and request.number > 0)
@@ -55,7 +52,7 @@ def _exchanges(wire: Wire) -> Iterator[_Exchange]:
             client = (
                 f"clerk {client}" if client == request.client and not call.operation else client
             )
-            yield _Exchange(position, now, client, request, reply, status)
+            yield _Exchange(position, client, request, reply, status)
             if reply.code is None:
                 answered.add(request)
 
@@ -136,4 +133,9 @@ def _blame(
             rows += f"\nIt did repeat a result that was not empty: {short(right[0])}."
     expected = "succeed" if correct is None else f"be {short(correct)}"
     proof = f"Related replies of {wire.server}; the last one should {expected}:\n{rows}"
-    return Mistake(broken, proof, wire.server, moment=suspect.now)
+    return Mistake(
+        broken,
+        proof,
+        wire.server,
+        rejected=[wire.reply_messages[each.position] for each in (suspect, *context[::-1])],
+    )

@@ -13,7 +13,7 @@ from autograder.maelstrom.workloads.broadcast import READ
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.contract import Contract
 from autograder.suites.gossip.explanations.evidence import describe_spread
-from autograder.suites.gossip.harness.calls import Call, JsonBody, call, calls_of
+from autograder.suites.gossip.harness.calls import Call, JsonBody, call, calls_of, last_reply
 from autograder.suites.gossip.harness.observations import crashes
 from autograder.suites.support.scenarios.scripts import log_step
 
@@ -64,6 +64,7 @@ class BroadcastContract(Contract):
             raise requirement.broken(
                 f"a read of {read.node} {at(read.replied)} returned message {message}{problem}",
                 involved=[read.node],
+                rejected=read.response,
             )
 
     async def check_state(self, overdue: bool) -> None:
@@ -87,4 +88,5 @@ class BroadcastContract(Contract):
                     f"\n{node} lacked {len(missing)} of {len(due)} messages."
                     + (describe_spread(cluster, message, proof.sent) if overdue else ""),
                     involved=[node, proof.node],
+                    rejected=[last_reply(cluster, node), proof.response],
                 )

@@ -8,7 +8,7 @@ from autograder.maelstrom.workloads.counters import READ
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.contract import Contract
 from autograder.suites.gossip.explanations.lost_additions import diagnose_count
-from autograder.suites.gossip.harness.calls import JsonBody, call, calls_of
+from autograder.suites.gossip.harness.calls import JsonBody, call, calls_of, last_reply
 from autograder.suites.gossip.harness.observations import crashes
 from labs.node import RPCError
 
@@ -45,7 +45,7 @@ class CounterContract(Contract):
             unknown = [add.body["delta"] for add in adds if not (add.acknowledged or add.rejected)]
             value = READ.read(node, await call(cluster, node, {"type": "read"})).value
             if not _may_be_sum(value - total, unknown):
-                requirement = req.CURRENT_TOTAL
+                requirement, reply = req.CURRENT_TOTAL, last_reply(cluster, node)
                 if overdue:
                     requirement = await diagnose_count(cluster, value, total, any(crashes(cluster)))
                 more = f"\nAdditions with an unknown outcome may count too: {unknown!s:.200}"
@@ -54,6 +54,7 @@ class CounterContract(Contract):
                     f"expected {total}, the sum of the acknowledged additions"
                     + (more if unknown else ""),
                     involved=[node],
+                    rejected=reply,
                 )
 
 

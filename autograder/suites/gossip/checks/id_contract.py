@@ -35,5 +35,5 @@ class IdContract(Contract):
                     f"{call.node} returned the id {new_id:.80} {at(call.replied)}; expected a new id, "
                     f"because {first.node} returned the same one {at(first.replied)}",
                     involved=[call.node, first.node],
-                    moment=call.replied,
+                    rejected=[call.response, first.response],
                 )

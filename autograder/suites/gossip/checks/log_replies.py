@@ -37,7 +37,9 @@ def stored_sends(cluster: Cluster) -> dict[str, list[tuple[int, Call]]]:
                 offset = SEND_RPC.read(send.node, send.reply).offset  # explains the mistake
             if offset < 0:
                 raise req.OWN_OFFSET.broken(
-                    f"{send} got offset {offset}; expected 0 or more", involved=[send.node]
+                    f"{send} got offset {offset}; expected 0 or more",
+                    involved=[send.node],
+                    rejected=send.response,
                 )
             stored.setdefault(send.body["key"], []).append((offset, send))
     return stored
@@ -69,7 +71,7 @@ def _check_offsets(cluster: Cluster, stored: list[tuple[int, Call]]) -> None:
                 f"{second} got offset {second.reply['offset']}; expected a greater one, because "
                 f"{first} got offset {offset}",
                 involved=[second.node, first.node],
-                moment=second.replied,
+                rejected=[second.response, first.response],
             )
         previous, before = offset, send
         if send.sent > latest.sent:
@@ -103,6 +105,7 @@ def _check_polls(
                 f"a poll of {poll.node} returned {text.decode():.40} at offset {offset} of the key "
                 f"{key!r}; expected {expected}",
                 involved=[poll.node],
+                rejected=poll.response,
             )
     offsets = sorted(log)
     for poll, entries in polls:
@@ -114,7 +117,7 @@ def _check_polls(
                 f"a poll of {poll.node} from offset {first} returned the offsets {short(found)} for "
                 f"the key {key!r}; expected {short(due)}{''.join(skipped[:1])}",
                 involved=[poll.node],
-                moment=poll.replied,
+                rejected=poll.response,
             )
 
 
@@ -135,14 +138,14 @@ def check_listings(cluster: Cluster) -> None:
             if found >= 0 and all(commit.rejected for commit in own):
                 reason = f"{own[0]} was rejected" if own else "no client committed that offset"
                 raise (req.REJECTED_UPDATE if own else req.LATEST_COMMIT).broken(
-                    f"{observed}, although {reason}", involved=[node], moment=listing.replied
+                    f"{observed}, although {reason}", involved=[node], rejected=listing.response
                 )
             for offset, earlier in commits[key] + listed.get((node, key), []):
                 if offset > found and earlier.precedes(listing):
                     raise _unless_crashed(cluster, req.LATEST_COMMIT, earlier, listing).broken(
                         f"{observed}; expected at least {offset}, after the reply to {earlier}",
                         involved=[node, earlier.node],
-                        moment=listing.replied,
+                        rejected=[listing.response, earlier.response],
                     )
             listed[node, key] = [(found, listing)]
 

@@ -28,7 +28,9 @@ def results_of(txn: Call) -> list[list[Any]]:
         masked = None
     if masked != txn.body["txn"]:
         raise req.SAME_OPERATIONS.broken(
-            f"{txn} returned {results!s:.100}; expected the same operations", involved=[txn.node]
+            f"{txn} returned {results!s:.100}; expected the same operations",
+            involved=[txn.node],
+            rejected=txn.response,
         )
     return list(results)
 
@@ -37,18 +39,19 @@ def _wrong_read(requirement: Requirement, txn: Call, key: int, value: Any, due: 
     return requirement.broken(
         f"{txn.node} read {short(value)} under key {key} {at(txn.replied)}; expected {due}",
         involved=[txn.node],
+        rejected=txn.response,
     )
 
 
 def _wrong_outcome(txn: Call) -> Violation:
     if txn.rejected:
         return req.VALID_COMMITS.broken(
-            f"{txn} was rejected; expected it to commit", involved=[txn.node], moment=txn.replied
+            f"{txn} was rejected; expected it to commit", involved=[txn.node], rejected=txn.response
         )
     return req.NEVER_COMMITS.broken(
         f"{txn} was acknowledged; expected a definite error",
         involved=[txn.node],
-        moment=txn.replied,
+        rejected=txn.response,
     )
 
 

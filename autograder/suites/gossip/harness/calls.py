@@ -9,6 +9,7 @@ from typing import Any
 from weakref import WeakKeyDictionary
 
 from autograder.base.wording import at
+from autograder.cluster.runner.rejected import ReplyTo, last_response
 from autograder.maelstrom.latency import is_client
 from autograder.report.diagram_input import decode_body
 from autograder.suites.gossip.explanations.causes import availability
@@ -27,6 +28,7 @@ class Call:
     body: JsonBody
     sent: int
     reply: JsonBody
+    response: ReplyTo
     replied: int = 0
     acknowledged: bool = False
     rejected: bool = False  # with a definite error
@@ -66,7 +68,7 @@ class _Reader:
             if event.kind != "send" or (message := event.message) is None:
                 continue
             if is_client(message.src):
-                request = Call(message.dest, message.body, event.now, {})
+                request = Call(message.dest, message.body, event.now, {}, ReplyTo(message))
                 self._open[message.src, message.msg_id] = request
                 for type in "", message.type:
                     self._calls[type].append(request)
@@ -103,6 +105,11 @@ async def call(cluster: Cluster, node: Member | str, body: dict[str, Any]) -> An
     except RPCError:
         with availability(cluster).checking(involved=[node if isinstance(node, str) else node.id]):
             raise
+
+
+def last_reply(cluster: Cluster, node: str) -> ReplyTo | None:
+    """Return a node's response to the last request of `call` or `attempt`, for a check to reject."""
+    return last_response(cluster, node, cluster.client.id)
 
 
 async def attempt(cluster: Cluster, node: Member | str, body: dict[str, Any]) -> bool:

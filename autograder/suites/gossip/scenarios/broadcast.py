@@ -11,7 +11,7 @@ from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.broadcast_contract import BroadcastContract
-from autograder.suites.gossip.harness.calls import attempt, call
+from autograder.suites.gossip.harness.calls import attempt, call, last_reply
 from autograder.suites.gossip.harness.outages import long_outage
 from autograder.suites.gossip.harness.restarts import each_crash_point
 from autograder.suites.gossip.scenarios.broadcast_faults import (
@@ -73,6 +73,7 @@ async def check_crash_points(cluster: Cluster) -> None:
                         f"a read of {node.id} returned message {min(invented)}, which no client sent. "
                         f"It had crashed {when} while it was handling the broadcast of {torn}",
                         involved=[node.id],
+                        rejected=last_reply(cluster, node.id),
                     )
                 if not await try_broadcast(cluster, node.id, following):
                     continue
@@ -176,6 +177,7 @@ async def check_catch_up_under_load(cluster: Cluster) -> None:
                     "was partitioned, and clients have broadcast a new message every "
                     f"{_BROADCAST_INTERVAL:g} s since",
                     involved=[lacking[0], origin],
+                    rejected=last_reply(cluster, lacking[0]),
                 )
             await broadcast_next()
 

@@ -22,7 +22,7 @@ from autograder.suites.gossip.checks.log_polls import (
 )
 from autograder.suites.gossip.checks.log_replies import check_listings, check_messages
 from autograder.suites.gossip.checks.workloads import check_history
-from autograder.suites.gossip.harness.calls import attempt, call
+from autograder.suites.gossip.harness.calls import attempt, call, last_reply
 from autograder.suites.gossip.harness.nodes import drive, set_up
 from autograder.suites.gossip.harness.outages import other_servers
 from autograder.suites.gossip.harness.restarts import each_crash_point, new_group
@@ -314,7 +314,8 @@ async def check_crash_points(cluster: Cluster, program: str) -> None:
             if reply["offsets"].get("k") not in (7, 8):
                 raise req.LOG_SURVIVES.broken(
                     f"{node.id} listed {reply['offsets']}; expected offset 7 or 8. In a new group of one "
-                    f"node, it had acknowledged the commit of offset 7, {crash}"
+                    f"node, it had acknowledged the commit of offset 7, {crash}",
+                    rejected=last_reply(cluster, node.id),
                 )
 
 

@@ -14,7 +14,7 @@ from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.transaction_contract import UncommittedContract
 from autograder.suites.gossip.explanations.causes import availability, requirement_for
 from autograder.suites.gossip.explanations.evidence import describe_spread
-from autograder.suites.gossip.harness.calls import call
+from autograder.suites.gossip.harness.calls import call, last_reply
 from autograder.suites.gossip.harness.nodes import start_pair
 from autograder.suites.gossip.harness.observations import crashes
 from autograder.suites.gossip.harness.outages import long_outage
@@ -79,6 +79,7 @@ async def run_txn(cluster: Cluster, node: str, *micros: MicroOp) -> list[list[An
         raise req.SAME_OPERATIONS.broken(
             f"{node} replied {results} to {list(micros)}; expected the same {len(micros)} operations",
             involved=[node],
+            rejected=cluster.history[number],
         )
     return results
 
@@ -225,7 +226,8 @@ async def check_crash_points(cluster: Cluster, program: str, lag: float = 0.0) -
         if values not in ([5, 5], [6, 6]):
             raise req.TRANSACTION_SURVIVES.broken(
                 f"{node.id} read {values}; expected [5, 5] or [6, 6]. In a new group of one node, it had "
-                f"written 5 under two keys, and crashed {when} while it was writing 6 under both"
+                f"written 5 under two keys, and crashed {when} while it was writing 6 under both",
+                rejected=last_reply(cluster, node.id),
             )
 
 

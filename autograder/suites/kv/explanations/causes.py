@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from itertools import chain
 
 from autograder.checkers import Operation
+from autograder.cluster.runner.rejected import ReplyTo
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.checks import (
@@ -93,7 +94,9 @@ def _audit(wire: Wire, error: Exception, history: list[Operation]) -> Mistake | 
     if failed.name == "put" and attempts.extra:
         # A put sends a Get first. The test drops that reply and expects Maybe, but the Put
         # succeeds.
-        return Mistake(req.ONLY_PUT, str(attempts), failed.client)
+        return Mistake(
+            req.ONLY_PUT, str(attempts), failed.client, rejected=attempts.extra[0].message
+        )
     return Mistake(req.DOCUMENTED_OUTCOME, str(attempts))
 
 
@@ -114,7 +117,7 @@ def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> M
     attempts = ObservedAttempts(wire, suspects[0])
     if attempts.has_outcome and suspects[0].returned is None:
         # A Put gets PreconditionFailed, and the clerk keeps sending it.
-        return Mistake(req.ENDS_AT_REPLY, str(attempts), suspects[0].client)
+        return Mistake(req.ENDS_AT_REPLY, str(attempts), suspects[0].client, rejected=suspects[0])
     # No Put gets a prompt result. The server's reply times show which program is slow.
     mistake = blame_delay(wire, requirement, req.SERVER_REPLIES, suspects[0].client)
     return mistake._replace(proof=mistake.proof or f"{attempts}{attempts.timing}")
@@ -131,5 +134,7 @@ def _error_reply(wire: Wire, evidence: Iterable[Operation]) -> Mistake | None:
         ):
             # The server replies Aborted to a Put, and the clerk raises Aborted.
             proof = f"{wire.server} replied {reply.name} to {describe_request(request)}."
-            return Mistake(req.DOCUMENTED_OUTCOME, proof, wire.server)
+            return Mistake(
+                req.DOCUMENTED_OUTCOME, proof, wire.server, rejected=ReplyTo(call.message)
+            )
     return None

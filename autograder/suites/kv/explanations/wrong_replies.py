@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from autograder.base.wording import counted, short
 from autograder.checkers import Operation, VersionedStore, check
+from autograder.cluster.runner.rejected import ReplyTo
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.checks import arguments, describe_reply, describe_request, is_plain
 from autograder.suites.support.operations.requests import MISMATCH, MISSING
@@ -135,7 +136,11 @@ def _explain(wire: Wire, call: Call, reply: StoreBody, past: _Past) -> Mistake:
     note = f" ({short(call.error_text)})" if reply.code == MISMATCH and call.error_text else ""
     what = f"{describe_reply(reply)}{note} to {call.sender}'s {describe_request(request)}"
     proof = f"{wire.server} replied {what}, {why}.{_describe_earlier(wire, call, reply, named)}"
-    return Mistake(broken, proof, wire.server, call.answered)
+    sent = zip(wire.replies, wire.reply_messages, strict=True)
+    message = next(message for (_, each), message in sent if each is reply)
+    return Mistake(
+        broken, proof, wire.server, rejected=[message, ReplyTo(named.message) if named else None]
+    )
 
 
 def _describe_earlier(wire: Wire, call: Call, wrong: StoreBody, named: Call | None) -> str:

@@ -136,6 +136,7 @@ def check_exit_is_obeyed(run: Observations, worker: Member) -> None:
             at_fault=worker.id,
             files=req.WORKER_FILES,
             moment=round(first * 1e6),
+            rejected=[step.event for step in steps if step.delivers("exit")][:1],
         )
 
 
@@ -146,7 +147,7 @@ def _removal(change: FileChange) -> str:
 
 def _blame(change: FileChange, requirement: Requirement, action: str) -> Violation:
     sentence = change.describe(action)
-    return requirement.broken(sentence, at_fault=change.node, moment=round(change.now * 1e6))
+    return requirement.broken(sentence, at_fault=change.node, rejected=change.event)
 
 
 def _first_repeat(calls: Iterable[Call]) -> tuple[Call, Call] | None:

@@ -103,7 +103,7 @@ class LivelockWatcher:
         if self._runs[run] == _REPEATS:
             sentence = f"{worker.id} ran {step.task} {_REPEATS} times, and received it again"
             involved = worker.id, self._job.coordinator.id
-            self._fail(req.RUNS_ONCE.broken(sentence, involved=involved))
+            self._fail(req.RUNS_ONCE.broken(sentence, involved=involved, rejected=step.message))
 
     def _check_stall(self, worker: Member) -> None:
         job, now = self._job, self._job.cluster.now

@@ -11,7 +11,12 @@ from msgspec.structs import replace
 from autograder.cluster.errors import Unfinished
 from autograder.cluster.runner.diagnosis import LOCAL_EXCEPTIONS, exception_name
 from autograder.cluster.runner.ending import FOLDER
-from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
+from autograder.cluster.runner.violation import (
+    attach_record,
+    mistake_then_symptom,
+    record_of,
+    with_rejected,
+)
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.explanations import data, files, liveness, scheduling
 from autograder.suites.mapreduce.explanations.mistake import Mistake
@@ -82,7 +87,11 @@ def find_cause(run: Observations, error: Exception) -> Exception | None:
     """Return a more precise failure than `error`, if the evidence supports one."""
     if isinstance(error, NodeFault):
         return _explain_exception(run, error)
-    record = record_of(error)
+    if record := record_of(error):
+        record = with_rejected(
+            record, [run.snapshots.last_write(name) for name in record.subjects[:1]]
+        )
+        attach_record(error, record)
     symptom = cites(error, *_CAUSES)
     if isinstance(error, Unfinished):
         symptom = req.PROGRESSES
@@ -156,6 +165,7 @@ def _violation(run: Observations, mistake: Mistake, symptom: str) -> Violation:
         involved=(*mistake.involved, run.coordinator),
         moment=_microseconds(mistake.now),
         subjects=mistake.subjects,
+        rejected=mistake.rejected,
     )
 
 

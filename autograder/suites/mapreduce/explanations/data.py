@@ -63,7 +63,9 @@ def wrong_intermediates(run: Observations) -> Iterator[Mistake]:
         if flaws:
             emitted = f"the {counted(len(pairs), 'pair')} that map emits for {run.inputs[x]!a}"
             sentence = f"the intermediate files mr-{x}-* differ from {emitted}: {'; '.join(flaws)}"
-            yield Mistake(req.RIGHT_VALUES, sentence, now=run.start_of("map", x))
+            names = Task("map", x).files(run.n_reduce)
+            written = [run.snapshots.last_write(name) for name in names]
+            yield Mistake(req.RIGHT_VALUES, sentence, now=run.start_of("map", x), rejected=written)
 
 
 def wrong_reduce(run: Observations) -> Iterator[Mistake]:
@@ -148,7 +150,12 @@ def copied_partitions(run: Observations) -> Iterator[Mistake]:
         if pairs and first and set(others) == {first}:
             sentence = f"the files mr-{x}-0 to mr-{x}-{len(others)} all have identical contents"
             sentence += f" ({len(first)} bytes)"
-            yield Mistake(req.OWN_PARTITION, sentence, now=run.start_of("map", x))
+            yield Mistake(
+                req.OWN_PARTITION,
+                sentence,
+                now=run.start_of("map", x),
+                rejected=run.snapshots.last_write(f"mr-{x}-1"),
+            )
 
 
 def split_key(run: Observations) -> Iterator[Mistake]:
@@ -171,9 +178,18 @@ def split_key(run: Observations) -> Iterator[Mistake]:
                 rank, who = 1, f"two map tasks on the same worker, {one},"
             else:
                 rank, who = 2, f"two workers, {one} and {other},"
-            where = f"different partitions: mr-{x}-{y} and mr-{x2}-{y2}"
+            names = f"mr-{x2}-{y2}", f"mr-{x}-{y}"
+            where = f"different partitions: {names[1]} and {names[0]}"
             sentence, now = f"{who} wrote the key {_show(key)} to {where}", run.start_of("map", x2)
-            found.setdefault(rank, Mistake(req.ONE_PARTITION, sentence, now=now))
+            found.setdefault(
+                rank,
+                Mistake(
+                    req.ONE_PARTITION,
+                    sentence,
+                    now=now,
+                    rejected=[run.snapshots.last_write(name) for name in names],
+                ),
+            )
     if found:
         yield found[min(found)]
 
@@ -198,7 +214,13 @@ def foreign_key(run: Observations) -> Iterator[Mistake]:
                 + (f", which {worker} ran after {home}" if ran_both else "")
             )
             found.setdefault(
-                ran_both, Mistake(req.OWN_PARTITION, sentence, now=run.start_of(*task))
+                ran_both,
+                Mistake(
+                    req.OWN_PARTITION,
+                    sentence,
+                    now=run.start_of(*task),
+                    rejected=run.snapshots.last_write(path.name),
+                ),
             )
     if found:
         yield found[min(found)]

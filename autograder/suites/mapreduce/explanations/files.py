@@ -160,8 +160,10 @@ def _reports_without_files(run: Observations) -> Iterator[tuple[Step, list[str]]
 
 def _false_report(requirement: Requirement, step: Step, flaw: str) -> Mistake:
     sentence = f"{step.worker} reported {step.task} complete at {step.now:.3f} s, {flaw}"
-    return Mistake(requirement, sentence, step.worker, now=step.now)
+    return Mistake(requirement, sentence, step.worker, now=step.now, rejected=step.event)
 
 
 def _blame(change: FileChange, requirement: Requirement, action: str, *others: str) -> Mistake:
-    return Mistake(requirement, change.describe(action), change.node, others, change.now)
+    return Mistake(
+        requirement, change.describe(action), change.node, others, change.now, rejected=change.event
+    )

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 
 from autograder.base.wording import counted
+from autograder.cluster.runner.rejected import Receipt
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.explanations.mistake import Mistake
 from autograder.suites.mapreduce.harness.observations import Observations, exit_time
@@ -70,9 +71,14 @@ def _last_exchange(run: Observations, worker: str) -> str:
 def lingering_worker(run: Observations) -> Iterator[Mistake]:
     """Describe a worker that has outlived its coordinator."""
     for id in (w.id for w in run.job.workers if w.running and not run.job.coordinator.running):
-        exits = [step.now for step in run.steps if step.delivers("exit") and step.worker == id]
-        notice = f"{id} received Exit at {exits[0]:.1f} s. " if exits else ""
-        yield Mistake(req.WORKER_EXITS, notice + _last_exchange(run, id), id)
+        exits = [step for step in run.steps if step.delivers("exit") and step.worker == id]
+        notice = f"{id} received Exit at {exits[0].now:.1f} s. " if exits else ""
+        yield Mistake(
+            req.WORKER_EXITS,
+            notice + _last_exchange(run, id),
+            id,
+            rejected=[step.event for step in exits[:1]],
+        )
 
 
 def lingering_coordinator(run: Observations) -> Iterator[Mistake]:
@@ -88,8 +94,13 @@ def lingering_coordinator(run: Observations) -> Iterator[Mistake]:
         ]
         sentence = "the coordinator had a report for every reduce task, but did not exit"
         sentence += f". Its last replies to GetTask: {'; '.join(last)}"
+        reports = {step.task: step for step in reversed(run.reports(math.inf))}
+        final = max(reports.values(), key=lambda step: step.now, default=None)
         yield Mistake(
-            req.COORDINATOR_EXITS, sentence, run.coordinator if run.has_unique_names else ""
+            req.COORDINATOR_EXITS,
+            sentence,
+            run.coordinator if run.has_unique_names else "",
+            rejected=final and final.event,
         )
 
 
@@ -107,11 +118,12 @@ def silent_worker(run: Observations) -> Iterator[Mistake]:
         if last.msg_id is None or silence < _LONG_SILENCE:
             continue
         sentence = f"{_last_exchange(run, worker.id)}. It then sent nothing for {silence:.1f} s"
-        if any(m.in_reply_to == last.msg_id for _, m in run.messages(worker.id, "deliver")):
+        received = run.messages(worker.id, "deliver")
+        if replies := [Receipt(m) for _, m in received if m.in_reply_to == last.msg_id]:
             if run.steps:
-                yield Mistake(req.PROGRESSES, sentence, worker.id)
+                yield Mistake(req.PROGRESSES, sentence, worker.id, rejected=replies[0])
         elif any(m == last or (m.dest, m.in_reply_to) == (worker.id, last.msg_id) for m in lost):
-            yield Mistake(req.RETRIES, sentence, worker.id)
+            yield Mistake(req.RETRIES, sentence, worker.id, rejected=last)
 
 
 def slow_polling(run: Observations) -> Iterator[Mistake]:
@@ -127,7 +139,7 @@ def slow_polling(run: Observations) -> Iterator[Mistake]:
             if is_free and worker.id not in disturbed:
                 sentence = f"{worker.id} received {describe(step.message)} at {step.now:.1f} s"
                 sentence += f", and did not ask again for {end - step.now:.1f} s"
-                yield Mistake(req.PARALLEL, sentence, worker.id, now=step.now)
+                yield Mistake(req.PARALLEL, sentence, worker.id, now=step.now, rejected=step.event)
 
 
 def repeated_call(run: Observations) -> Iterator[Mistake]:
@@ -159,7 +171,13 @@ def unreported_task(run: Observations) -> Iterator[Mistake]:
                 instead = f" (it sent {describe(sent[0])})" * (sent[0].type in REPORTS)
                 sentence = f"{step.worker} ran {given.task}, and asked for another task"
                 sentence += f" at {step.now:.3f} s without reporting it{instead}"
-                yield Mistake(req.REPORTS_TASKS, sentence, step.worker, now=step.now)
+                yield Mistake(
+                    req.REPORTS_TASKS,
+                    sentence,
+                    step.worker,
+                    now=step.now,
+                    rejected=[step.event, given.event],
+                )
 
 
 def overtaken_report(run: Observations) -> Iterator[Mistake]:
@@ -173,7 +191,13 @@ def overtaken_report(run: Observations) -> Iterator[Mistake]:
                 f"{step.worker} sent {describe(report.message)} at {report.now:.3f} s, but its "
                 "GetTask reached the coordinator before that report, and got the same task again"
             )
-            yield Mistake(req.RUNS_ONCE, sentence, involved=(step.worker,), now=step.now)
+            yield Mistake(
+                req.RUNS_ONCE,
+                sentence,
+                involved=(step.worker,),
+                now=step.now,
+                rejected=[step.event, report.event],
+            )
 
 
 def last_exchange(run: Observations) -> Iterator[Mistake]:

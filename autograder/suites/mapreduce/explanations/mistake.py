@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from autograder.cluster.runner.rejected import Rejectables
 from autograder.testkit import Requirement
 
 
@@ -16,3 +17,4 @@ class Mistake(NamedTuple):
     involved: tuple[str, ...] = ()
     now: float | None = None
     subjects: tuple[str, ...] = ()  # as in `Failure`
+    rejected: Rejectables = None

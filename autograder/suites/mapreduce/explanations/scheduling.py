@@ -114,6 +114,7 @@ def early_reassignment(run: Observations) -> Iterator[Mistake]:
                     run.coordinator if run.has_unique_names else "",
                     (report.worker, step.worker),
                     report.now if late else step.now,
+                    rejected=[step.event, report.event],
                 )
             if held.worker == step.worker:
                 continue
@@ -123,13 +124,25 @@ def early_reassignment(run: Observations) -> Iterator[Mistake]:
                 if (name := names.get(step.worker)) == names.get(held.worker):
                     shared = f"{' and '.join(workers)} both sent the name {name!a:.60}"
                     yield Mistake(
-                        req.RUNS_ONCE, f"{shared}, and {sentence}", step.worker, workers, step.now
+                        req.RUNS_ONCE,
+                        f"{shared}, and {sentence}",
+                        step.worker,
+                        workers,
+                        step.now,
+                        rejected=request.message,
                     )
                 first = next(s for s in run.steps if s.sends(*ASSIGNMENTS) and s.task == step.task)
                 sentence += f" (its first assignment was at {first.now:.3f} s)" * (
                     first is not held
                 )
-                yield Mistake(req.RUNS_ONCE, sentence, run.coordinator, workers, step.now)
+                yield Mistake(
+                    req.RUNS_ONCE,
+                    sentence,
+                    run.coordinator,
+                    workers,
+                    step.now,
+                    rejected=[step.event, held.event],
+                )
 
 
 def early_repeat(run: Observations) -> Iterator[Mistake]:
@@ -266,4 +279,11 @@ def _reply(step: Step) -> str:
 
 
 def _wrong_reply(requirement: Requirement, step: Step, flaw: str) -> Mistake:
-    return Mistake(requirement, _reply(step) + flaw, step.message.src, (step.worker,), step.now)
+    return Mistake(
+        requirement,
+        _reply(step) + flaw,
+        step.message.src,
+        (step.worker,),
+        step.now,
+        rejected=step.event,
+    )

@@ -85,7 +85,7 @@ class Job(Workers):
         self.watch = OutputWatcher(cluster, self.folder, n_reduce)
         self.done_at = math.inf  # when all output files were first seen
         self.expected: Mapping[str, str] | None = None  # None stands for the word counts
-        self._snapshots = Snapshots(self.folder, n_reduce)
+        self._snapshots = Snapshots(cluster.folder, self.folder, n_reduce)
         self.invariants = Invariants(self, self.is_complete)
         self._livelocks = LivelockWatcher(self, n_reduce, self.is_complete, self.observations)
         self.folder.mkdir(exist_ok=True)
@@ -355,7 +355,7 @@ class Job(Workers):
                     f"{change.node} was killed and left the file {change.path.name!a} behind; "
                     "expected a temporary name that does not begin with mr-",
                     at_fault=change.node,
-                    moment=round(change.now * 1e6),
+                    rejected=change.event,
                 )
 
     async def wait_for_all_exits(self, busy: float = 0.0) -> None:

@@ -12,6 +12,7 @@ from pathlib import Path, PurePath
 from typing import NamedTuple
 
 from autograder.suites.mapreduce.harness.call_log import Call
+from autograder.suites.mapreduce.harness.faults import RENAMING, WRITING
 from autograder.suites.mapreduce.harness.inputs import Pair
 from autograder.suites.mapreduce.harness.protocol import (
     ASSIGNMENTS,
@@ -32,6 +33,7 @@ class FileChange(NamedTuple):
     node: str
     operation: str
     path: PurePath
+    event: Event
 
     @property
     def is_final(self) -> bool:
@@ -46,7 +48,7 @@ class FileChange(NamedTuple):
 def file_changes(events: Iterable[Event]) -> list[FileChange]:
     """Return the file operations among some events."""
     return [
-        FileChange(each.now / 1e6, each.node, each.access.event, PurePath(each.access.path))
+        FileChange(each.now / 1e6, each.node, each.access.event, PurePath(each.access.path), each)
         for each in events
         if each.kind == "file" and each.access
     ]
@@ -58,6 +60,13 @@ def exit_time(member: Member) -> float:
     return (member.ended_at or 0) / 1e6 if has_exited else math.inf
 
 
+def _inode(folder: str, name: str) -> int | None:
+    try:
+        return os.lstat(f"{folder}/{name}").st_ino
+    except (OSError, ValueError):
+        return None
+
+
 class Snapshots:
     """A trace watcher that records which files exist whenever a node claims that tasks are complete.
 
@@ -66,12 +75,20 @@ class Snapshots:
         listings: The directory at the first reduce assignment and the first `Exit` from each node.
     """
 
-    def __init__(self, folder: Path, n_reduce: int) -> None:
+    def __init__(self, root: Path, folder: Path, n_reduce: int) -> None:
+        self._root = str(root)  # the cluster's directory, to which the trace's paths are relative
         self._folder, self._n_reduce = str(folder), n_reduce
         self.unwritten: dict[int, list[str]] = {}
         self.listings: dict[tuple[str, str], set[str]] = {}
+        self._opened: dict[str, Event] = {}  # by name
+        self._renamed: dict[int | None, Event] = {}  # by inode, as the trace lacks the new name
 
     def __call__(self, event: Event) -> None:
+        if event.kind == "file" and (access := event.access):
+            if access.event in WRITING:
+                self._opened[PurePath(access.path).name] = event
+            elif access.event in RENAMING and (inode := _inode(self._root, access.path)):
+                self._renamed[inode] = event
         if event.kind != "send" or (message := event.message) is None:
             return
         claim = message.src, message.type
@@ -79,6 +96,13 @@ class Snapshots:
             self.unwritten[message.number] = self.absent(step.task)
         elif message.type in ("reduce_task", "exit") and claim not in self.listings:
             self.listings[claim] = {path.name for path in Path(self._folder).glob("mr-*")}
+
+    def last_write(self, name: str) -> Event | None:
+        """Return the last operation that gave a file its name, or opened it under that name."""
+        found = filter(
+            None, [self._opened.get(name), self._renamed.get(_inode(self._folder, name))]
+        )
+        return max(found, key=lambda event: event.now, default=None)
 
     def absent(self, task: Task) -> list[str]:
         """Return the files of a task that do not exist now."""

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from autograder.cluster.runner.rejected import Receipt
 from autograder.testkit import Event, Message
 
 ASSIGNMENTS = ("map_task", "reduce_task")
@@ -53,6 +54,11 @@ class Step(NamedTuple):
     def worker(self) -> str:
         """The ID of the worker that sends or receives the message."""
         return self.message.src if self.message.type in _REPLIES else self.message.dest
+
+    @property
+    def event(self) -> Message | Receipt:
+        """The step as a rejected event of a failure."""
+        return self.message if self.is_sent else Receipt(self.message)
 
     @property
     def task(self) -> Task:

@@ -72,6 +72,7 @@ class _Call(NamedTuple):
     operations: tuple[Progress, ...]
     replica: str
     sent: int  # microseconds
+    message: Message
 
 
 def _describe(request: str, calls: list[_Call], began: int, replies: str) -> str:
@@ -108,13 +109,13 @@ class Monitor:
         self._read_trace()
         return [*self._entries[key]]
 
-    def origin(self, key: str, entry: Entry) -> tuple[Progress | None, int | None]:
-        """Return the operation that first sent an entry and the time, as far as they are known."""
+    def origin(self, key: str, entry: Entry) -> tuple[Progress | None, Message | None]:
+        """Return the operation that first sent an entry and its `Store`, as far as they are known."""
         for call in self._calls.values():
             if (call.key, call.stored) == (key, entry):
                 puts = [each for each in call.operations if each.value == entry.value]
                 gets = [each for each in call.operations if each.value is None]
-                return next(reversed(puts or gets or call.operations), None), call.sent
+                return next(reversed(puts or gets or call.operations), None), call.message
         return None, None
 
     def first_violation(self, numbers: Collection[int]) -> Violation | None:
@@ -195,7 +196,7 @@ class Monitor:
             self._entries[key][stored] = None
         promised = self._promised.get((message.dest, key), ZERO)
         self._calls[message.src, message.msg_id] = _Call(
-            key, stored, promised, running, message.dest, now
+            key, stored, promised, running, message.dest, now, message
         )
 
     def _on_reply(self, message: Message, now: int) -> None:
@@ -213,7 +214,9 @@ class Monitor:
                 "one"
             )
             broken = req.DURABLE if place in self._crashed else req.KEEPS_HIGHEST
-            self._violations.setdefault(1, broken.broken(problem, at_fault=message.src, moment=now))
+            self._violations.setdefault(
+                1, broken.broken(problem, at_fault=message.src, rejected=message)
+            )
         elif call.stored is None:
             self._crashed.discard(place)
 

@@ -11,7 +11,7 @@ from autograder.checkers import Operation
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.checks.monitor import Monitor
 from autograder.suites.quorum.harness.fakes import Entry, Timestamp
-from autograder.testkit import Requirement, Violation
+from autograder.testkit import Message, Requirement, Violation
 
 
 def check_timestamps(
@@ -60,15 +60,15 @@ def _violation(
     """Blame the get that invented one of these entries, or else the sender of the last one."""
     puts = [(key, entry.value) for entry in entries]
     evidence = [op for op in history if tuple(op.args) in puts]
-    at_fault, moment = "", None
+    at_fault, stores = "", list[Message | None]()
     for entry in entries:
-        sender, sent = monitor.origin(key, entry)
+        sender, store = monitor.origin(key, entry)
         if sender and entry not in seeds:
             sentence += f"\n{entry} was first sent during {sender}."
-            at_fault, moment = sender.session.id, sent
+            at_fault, stores = sender.session.id, [store, *stores]
             if sender.value is None:
                 broken = req.ORIGINAL_ENTRY
                 break
     return broken.broken(
-        sentence, evidence, at_fault=at_fault, files=["quorum/clerk.py"], moment=moment
+        sentence, evidence, at_fault=at_fault, files=["quorum/clerk.py"], rejected=stores
     )

@@ -11,6 +11,7 @@ import msgspec
 
 from autograder.base.error_codes import error_name
 from autograder.base.wording import short
+from autograder.cluster.runner.rejected import last_response
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.harness.fakes import EMPTY, Entry, QueryOk
 from autograder.suites.quorum.harness.store import REPLICA
@@ -71,7 +72,8 @@ class Replica:
             raise broken.broken(
                 f"{self.member.id} reported {entry} for key {short(key)}"
                 f"{f' after {after}' if after else ''}; expected {' or '.join(map(str, allowed))}"
-                + origin
+                + origin,
+                rejected=last_response(self._cluster, self.member.id),
             )
         return entry
 

@@ -21,9 +21,11 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.base.wording import short
+from autograder.cluster.runner.violation import add_rejected
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.livelock import LivelockDetector
 from autograder.suites.raft.explanations.evidence import last_replies
+from autograder.suites.raft.explanations.rejected import leadership, votes_in
 from autograder.suites.raft.harness import wire
 from autograder.suites.raft.harness.exchanges import Exchange, exchanges
 from autograder.suites.raft.harness.wire import (
@@ -45,9 +47,9 @@ _EMPTY_MACHINE = "\nSince it last started, it had called neither `restore` nor `
 
 
 class _SentRequest(NamedTuple):
-    """A request, its destination, and the time in microseconds at which it was sent."""
+    """A request's message, its body, and the time in microseconds at which it was sent."""
 
-    dest: str
+    message: Message
     body: Request
     sent: int = 0
 
@@ -110,7 +112,7 @@ class Figure3:
             elif event.kind == "start" and event.node in self.machines:
                 self.machines[event.node] = Machine()
         except (AssertionError, NodeFault) as violation:
-            self._fail(violation)
+            self._fail(add_rejected(violation, event))
 
     def _fail(self, violation: Exception) -> None:
         self._cluster.engine.fail(violation)
@@ -120,17 +122,18 @@ class Figure3:
     def _on_send(self, message: Message, body: RequestOrReply) -> None:
         now = self._cluster.engine.now
         if isinstance(body, Request):
-            self._requests[message.src, message.msg_id] = _SentRequest(message.dest, body, now)
+            self._requests[message.src, message.msg_id] = _SentRequest(message, body, now)
             if not isinstance(body, RequestVote):
                 self._on_leader_request(message.src, body)
             elif message.src not in self._peers:
                 self._livelock.check_election(message.src, body.term, now)
             return
         asked = self._requests.get((message.dest, message.in_reply_to))
-        if asked is not None and asked.dest == message.src:
+        if asked is not None and asked.message.dest == message.src:
             self._on_reply(message.src, asked.body, body)
             if message.dest not in self._peers:
                 call = Exchange(message.dest, message.src, asked.body, asked.sent, now, body, now)
+                call.request_message = asked.message
                 self._livelock.check(call)
             if isinstance(body, Vote) and body.vote_granted:
                 self._voters.setdefault((asked.body.term, message.dest), set()).add(message.src)
@@ -163,6 +166,7 @@ class Figure3:
         both = f"both sent requests as the leader of term {term}"
         twice = sorted(votes[first] & votes[second])
         details = {"led": term, "voted_in": term}
+        calls = exchanges(self._cluster)
         if twice and 2 * len(votes[weaker]) > len(self.machines):
             return req.ONE_VOTE.broken(
                 f"Election Safety (§5.2): {twice[0]} voted for {first} and for {second}, which "
@@ -170,6 +174,7 @@ class Figure3:
                 at_fault=twice[0],
                 involved=[first, second],
                 details=details,
+                rejected=votes_in(calls, twice[0], term),
             )
         return req.LEADS_BY_MAJORITY.broken(
             f"Election Safety (§5.2): {weaker} and {other} {both}; {weaker} had "
@@ -177,6 +182,7 @@ class Figure3:
             at_fault=weaker,
             involved=[other],
             details=details,
+            rejected=[each.request_message for each in leadership(calls, weaker, term)[:1]],
         )
 
     def _check_log_matching(self, leader: str, sent: AppendEntries) -> None:
@@ -331,6 +337,7 @@ class Figure3:
                 f"expected that entry first, or a snapshot that covers it{empty}",
                 involved=[skipper, self._first_applier[index]],
                 details={"index": index, "other_index": following[0], "action": "applied"},
+                rejected=self._application(skipper, following[0]),
             )
         no_op = f" (its entry is a no-op of term {place[1]})" if place[0] == index else ""
         return req.SAME_COMMANDS.broken(
@@ -339,6 +346,10 @@ class Figure3:
             involved=[self._first_applier[index], skipper],
             details={"index": index, "action": "applied"},
         )
+
+    def _application(self, server: str, index: int) -> Event | None:
+        own = (event for event in reversed(self._cluster.trace.events) if event.node == server)
+        return next((event for event in own if event.notification[:2] == ["applied", index]), None)
 
 
 class ScriptedFigure3(Figure3):

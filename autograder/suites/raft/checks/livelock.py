@@ -80,4 +80,5 @@ class LivelockDetector:
             f"and each time {call.dest} {call}; expected {expected}",
             involved=[call.src, call.dest],
             details={"index": request.last[0] if previous is None else previous},
+            rejected=call.request_message,
         )

@@ -21,6 +21,7 @@ async def must_have_restored(harness: Harness, index: int, event: str) -> None:
     if (restored := restored_indexes(harness)) == [index]:
         return
     unmet, moment = req.RESTORES_AT_START, harness.cluster.engine.now
+    restore = harness.last_restore
     if max(restored, default=0) > index:
         unmet = req.TRUE_SNAPSHOT
     elif index == harness.log.installed and await _is_gone(harness, index):
@@ -36,6 +37,7 @@ async def must_have_restored(harness: Harness, index: int, event: str) -> None:
         f"{event}; at its restart, it {calls}; expected one call with the index {index}",
         details={"index": index, "action": "restored"},
         moment=moment,
+        rejected=[restore, harness.last_start],
     )
 
 
@@ -43,7 +45,9 @@ async def must_have_taken_a_snapshot(harness: Harness) -> None:
     """Restart the server and require any snapshot, because without one a scenario has tested nothing."""
     await harness.settle()
     await harness.restart()
-    req.COMPACTS.check(restored_indexes(harness), no_snapshot(harness.server.id))
+    req.COMPACTS.check(
+        restored_indexes(harness), no_snapshot(harness.server.id), rejected=harness.last_start
+    )
 
 
 def no_snapshot(server: str) -> str:

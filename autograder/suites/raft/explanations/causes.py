@@ -46,7 +46,7 @@ def _applied_no_op(cluster: Cluster) -> Violation | None:
                     f"{event.node} called `apply` with the command None for entry {index}",
                     at_fault=event.node,
                     details={"index": index, "action": "applied"},
-                    moment=event.now,
+                    rejected=event,
                 )
     return None
 
@@ -64,6 +64,6 @@ def _reply_with_old_term(cluster: Cluster, symptom: Exception) -> Violation | No
                 mistake_then_symptom(mistake, symptom),
                 at_fault=each.dest,
                 details={"action": "old_term_reply"},
-                moment=each.replied,
+                rejected=each.reply_message,
             )
     return None

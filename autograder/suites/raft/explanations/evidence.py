@@ -12,11 +12,16 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from autograder.base.wording import counted, short
-from autograder.cluster.runner.violation import cited_requirement, record_of
+from autograder.cluster.runner.violation import cited_requirement, record_of, with_rejected
 from autograder.suites.raft import requirements as req
+from autograder.suites.raft.explanations.rejected import (
+    deciding_acknowledgment,
+    implied_events,
+    leadership,
+)
 from autograder.suites.raft.harness import wire
 from autograder.suites.raft.harness.exchanges import Exchange, exchanges
-from autograder.suites.raft.harness.timing import APPLY_LIMIT, MAX_HEARTBEAT_GAP
+from autograder.suites.raft.harness.timing import APPLY_LIMIT
 from autograder.suites.raft.harness.wire import (
     Appended,
     AppendEntries,
@@ -28,7 +33,6 @@ from autograder.suites.raft.harness.wire import (
 from autograder.testkit import Cluster, Failure, Kind, Violation
 
 _MAX_CHANGES = 4
-_VOTES = req.ONE_VOTE, req.ONE_VOTE_DESPITE_FAULTS, req.SAVES_VOTE
 _REPLICATION = req.COMMITS, req.SENDS_COMMIT_INDEX, req.REPAIRS, req.REPAIR_COST, req.SENDS_SNAPSHOT
 
 
@@ -82,7 +86,9 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
     answered = [each for each in exchanges(cluster, dest="n1") if each.reply]
     term = record.details.get("voted_in")
     votes = [e for e in _elections(answered) if agreed(e.reply) and e.request.term == term]
-    if unmet in _VOTES and (odd := [e for e in votes if e.reply and e.reply.term != term]):
+    if unmet in req.ABOUT_THE_VOTE and (
+        odd := [e for e in votes if e.reply and e.reply.term != term]
+    ):
         return _vote_in_another_term(odd[0], votes[-1])
     lines, moment = "", None
     if unmet in (req.SAVES_TERM, req.SAVES_VOTE, req.ONE_VOTE_DESPITE_FAULTS):
@@ -91,13 +97,13 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
         lines, moment = _snapshot_since(cluster, every, next(candidacy, first.arrived))
     elif unmet in (req.FOLLOWS, req.VOTER_WAITS):
         current = (e.replied for e in answered if e.reply and e.reply.term == e.request.term)
-        moment, record = max(current, default=None), _with_missed_reset(record, answered)
+        moment = max(current, default=None)
     elif unmet == req.STARTS_ELECTION:
         since = [each for each in answered if not sent or each.replied > sent[-1].sent]
         lines, moment = last_replies(since), max((each.replied for each in since), default=None)
     elif unmet == req.LEADS_BY_MAJORITY and "led" in record.details:
         lines = _votes_received(record, sent, answered)
-        moment = start_of_leadership(sent, int(record.details["led"]))
+        moment = next((e.sent for e in leadership(sent, "n1", int(record.details["led"]))), None)
     elif unmet in (*_REPLICATION, req.IDLE_RATE, req.WINS):
         lines, moment = _last_requests(cluster, record, sent)
     elif unmet in req.ABOUT_THE_LOG:
@@ -106,15 +112,9 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
     if own and record.kind is Kind.PROGRESS:
         lines, moment = f"\nn1 sent a request to itself, and {own[-1]}.{lines}", own[-1].replied
     record = replace(record, at_fault="n1", moment=record.moment or moment)
+    record = with_rejected(record, implied_events(cluster, unmet, record))
     skipped = _unapplied_command(cluster, sent, symptom) if unmet == req.COMMITS else None
     return skipped or Violation(f"{symptom}{lines}").with_record(record)
-
-
-def _with_missed_reset(record: Failure, answered: list[Exchange]) -> Failure:
-    """Add the request that should have prevented an election, if the failure is a needless one."""
-    if record.moment is None or record.details.get("action") != "request_vote":
-        return record
-    return replace(record, missed_reset=missed_reset(answered, "n1", record.moment))
 
 
 def _unapplied_command(
@@ -147,6 +147,7 @@ def _unapplied_command(
                     moment=max(
                         (e.returned for e in sent if 0 < e.returned <= each.sent), default=None
                     ),
+                    rejected=deciding_acknowledgment(cluster, sent, index),
                 )
     return None
 
@@ -180,7 +181,7 @@ def _vote_in_another_term(vote: Exchange, last: Exchange) -> Violation:
     else:
         unmet = req.ONE_VOTE
         rest = f"it to adopt that term first. It later voted for {last.src} in that term too"
-    return unmet.broken(f"n1 {vote}; expected {rest}", at_fault="n1", moment=vote.replied)
+    return unmet.broken(f"n1 {vote}; expected {rest}", at_fault="n1", rejected=vote.reply_message)
 
 
 def _votes_received(record: Failure, sent: list[Exchange], answered: list[Exchange]) -> str:
@@ -220,27 +221,6 @@ def _last_requests(
         f"{replies}\nn1 sent its last requests to {last.dest} at {times} s, and the test "
         f"ended at {cluster.now:.3f} s."
     ), max(each.returned for each in sent) or None
-
-
-def start_of_leadership(calls: Sequence[Exchange], term: int) -> int | None:
-    """Return the time of the first request from the leader of a term, if it has sent one."""
-    own = (each for each in calls if not isinstance(each.request, wire.RequestVote))
-    return next((each.sent for each in own if each.request.term == term), None)
-
-
-def missed_reset(calls: Sequence[Exchange], server: str, election: int) -> tuple[str, int] | None:
-    """Find the request, shortly before an election, that should have restarted a server's timer.
-
-    That is a request from the leader of its term, or one for a vote that it granted.
-    """
-    arrivals = [
-        each.arrived
-        for each in calls
-        if each.dest == server and 0 <= election - each.replied <= MAX_HEARTBEAT_GAP * 1e6
-        if each.reply and each.reply.term == each.request.term
-        if not isinstance(each.reply, wire.Vote) or each.reply.vote_granted
-    ]
-    return (server, max(arrivals)) if arrivals else None
 
 
 def last_replies(calls: Sequence[Exchange], term: int = 0) -> str:

@@ -18,6 +18,7 @@ from itertools import count
 from typing import Any, NamedTuple
 
 from autograder.base.wording import short
+from autograder.cluster.runner.rejected import Receipt
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.explanations.evidence import add_evidence
 from autograder.suites.raft.harness import wire
@@ -42,7 +43,7 @@ from autograder.suites.raft.harness.wire import (
     accepted,
     describe_entry,
 )
-from autograder.testkit import Cluster, Event, Requirement, Violation
+from autograder.testkit import Cluster, Event, Message, Requirement, Violation
 from labs.node import RPCError
 
 
@@ -76,7 +77,7 @@ class Harness(ScriptedPeers):
         self.applied_at: dict[int, float] = {}
         self._leader: Leader | None = None  # the leader whose entries the server accepted last
         self._reports: list[list[Any]] = []
-        self._changed_at: list[int] = []  # the times of the last `restore` and each later `apply`
+        self._changes: list[Event] = []  # the last `restore` and each later `apply`
         self._numbers = count(1)
         self._snapshot_at_append = 0  # `_snapshot_end` before the server last accepted entries
         cluster.trace.diagnoses.append(partial(add_evidence, cluster, every))
@@ -84,7 +85,7 @@ class Harness(ScriptedPeers):
 
     def _on_event(self, event: Event) -> None:
         if event.kind == "start":
-            self._reports, self._changed_at = [], []
+            self._reports, self._changes = [], []
         elif event.kind == "crash":
             self.restarted = True
         elif event.kind == "told":
@@ -92,9 +93,9 @@ class Harness(ScriptedPeers):
             self._reports.append(report)
             if report[0] == "applied":
                 self.applied_at[report[1]] = self.cluster.now
-                self._changed_at.append(event.now)
+                self._changes.append(event)
             elif report[0] == "restored":
-                self._changed_at = [event.now]
+                self._changes = [event]
 
     def relabeled(self, label: str = "during the test's setup") -> AbstractContextManager[None]:
         """Replace the test's labels for a failure in a block in which they are not true."""
@@ -172,6 +173,7 @@ class Harness(ScriptedPeers):
         if reply.success:
             return
         unmet, reason, moment = req.ACCEPTS_ENTRIES, "", self.cluster.engine.now
+        rejection = self.sending(reply)
         if reply.term != term:
             unmet = req.FOLLOWS if reply.term > term else req.ADOPTS_TERM
         elif after[0]:
@@ -182,6 +184,7 @@ class Harness(ScriptedPeers):
             f"{wire.describe_previous(after)}; expected success{reason}",
             details={"index": after[0]},
             moment=moment if unmet is req.ACCEPTS_ENTRIES else None,
+            rejected=[rejection, self._promise(after)],
         )
 
     async def _explain_rejection(
@@ -213,6 +216,20 @@ class Harness(ScriptedPeers):
         if last[::-1] > self.log.last[::-1] and last[1] in led:
             return req.ACCEPTS_ENTRIES, ""  # `log` lacks its entries as a leader
         return self._wrong_log(last, self.log.last[0], lost), shown
+
+    def _promise(self, entry: tuple[int, int]) -> Message | None:
+        """Find the message with which the server acknowledged or sent an entry before its restart."""
+        started = self.last_start.now
+        for each in reversed(exchanges(self.cluster)):
+            request = each.request
+            if each.sent >= started or isinstance(request, RequestVote):
+                continue
+            if getattr(request, "prev_log_index", 0) < entry[0] <= request.last[0]:
+                if each.src == "n1":
+                    return each.request_message
+                if each.reply and accepted(each.reply) and each.reply.term <= request.term:
+                    return each.reply_message
+        return None
 
     async def extend(self, *commands: Any, commit: int = 0) -> int:
         """Make n2 the leader of a new term, append commands to the server's log, and return that term.
@@ -314,9 +331,15 @@ class Harness(ScriptedPeers):
         if place is None:
             raise req.ACCEPTS_COMMANDS.broken(
                 f"n1 won an election, but submit({short(command)}) returned None; expected a Place. "
-                f"n1 now reports {await self.status()}"
+                f"n1 now reports {await self.status()}",
+                rejected=self.submission(command),
             )
         return place
+
+    def submission(self, command: Any) -> Event | None:
+        """Return the test's last call of `submit` with a command."""
+        events = reversed(self.cluster.trace.events)
+        return next((event for event in events if event.call == ("submit", (command,))), None)
 
     # ---- the server's log and state machine ------------------------------------------------------
 
@@ -347,13 +370,32 @@ class Harness(ScriptedPeers):
         if self.log.installed and all(report[0] != "restored" for report in self._reports):
             unmet = req.RESTORES if found else req.APPLIES
             unrestored = "\nn1 has acknowledged a snapshot, but has not called `restore`."
-        wrong = self._changed_at[same - len(result) :] if found else []
+        wrong = self._changes[same - len(result) :] if found else []
         return unmet.broken(
             f"n1's state machine received {found or f'nothing for {APPLY_LIMIT:g} s'}{shared}; "
             f"expected {due or 'nothing'}{unrestored}",
             details={"action": "applied"},
-            moment=wrong[0] if wrong else None,
+            moment=wrong[0].now if wrong else None,
+            rejected=wrong[0] if wrong else self._ignored_commit(),
         )
+
+    def _ignored_commit(self) -> Receipt | None:
+        """Find the first request since the server's start that committed the next command of `log`."""
+        done = self._reports[-1][1] if self._reports else 0
+        entries = enumerate(self.log.entries[done:], done + 1)
+        due = next((index for index, entry in entries if entry.command is not None), None)
+        started = self.last_start.now
+        for each in exchanges(self.cluster, dest="n1") if due and self._leader else ():
+            request = each.request
+            if each.arrived > started and each.reply and not isinstance(request, RequestVote):
+                commit = min(request.last[0], getattr(request, "leader_commit", request.last[0]))
+                if (
+                    accepted(each.reply)
+                    and each.reply.term <= request.term
+                    and commit >= (due or 0)
+                ):
+                    return each.request_receipt
+        return None
 
     async def must_match(self) -> None:
         """Check that the server applies exactly the committed entries of `log`, at their indexes."""
@@ -370,6 +412,7 @@ class Harness(ScriptedPeers):
                     f"n1 applied {short(command)} as entry {index} of term {term}; the leader's log "
                     f"has {short(self.log.entries[index - 1 : index])} at that index",
                     details={"index": index, "action": "applied"},
+                    rejected=self.application(command, index),
                 )
 
     async def last_entry(self) -> tuple[int, int]:
@@ -394,6 +437,9 @@ class Harness(ScriptedPeers):
         """Describe a `RequestVote` with the wrong last entry. Heartbeats show if the log is wrong too."""
         unmet, proof, moment = self._wrong_log(last, allowed[0][0], lost), "", None
         asked, own = self.cluster.engine.now, allowed[0]
+        claims = (each.body for each in reversed(self.received))
+        elections = (each for each in claims if isinstance(each, RequestVote))
+        claim = next((e for e in elections if (e.last_log_index, e.last_log_term) == last), None)
         is_behind = last[::-1] < own[::-1]
         # Swapped fields need no second heartbeat, which a server without a consistency check accepts.
         is_evident = last[0] < own[0] or last == own[::-1]
@@ -408,6 +454,7 @@ class Harness(ScriptedPeers):
             f"expected its log to end with {' or '.join(map(describe_entry, allowed))}{proof}",
             details={"index": last[0], "other_index": allowed[-1][0], "action": "request_vote"},
             moment=moment,
+            rejected=[self.sending(claim) if claim else None, self._promise(own)],
         )
 
     async def has_entry(self, entry: tuple[int, int]) -> bool | None:
@@ -445,7 +492,8 @@ class Harness(ScriptedPeers):
         if term < self._replied_in:
             raise req.SAVES_TERM.broken(
                 f"n1 replied in term {self._replied_in}, and after a restart it is in term {term}; "
-                f"expected at least {self._replied_in}"
+                f"expected at least {self._replied_in}",
+                rejected=self.last_start,
             )
 
     @contextmanager
@@ -463,6 +511,29 @@ class Harness(ScriptedPeers):
         """Return the server's current term and whether it is the leader."""
         result: ServerStatus = await self.cluster.ask(self.server, "look", type=ServerStatus)
         return result
+
+    def application(self, command: Any, index: int | None = None) -> Event | None:
+        """Return the server's first `apply` of a command since it last started or restored a snapshot."""
+        for event in self._changes:
+            call, applied_at, *_, applied = event.notification
+            if (call, applied) == ("applied", command) and index in (None, applied_at):
+                return event
+        return None
+
+    @property
+    def last_change(self) -> Event | None:
+        """The server's last call of `apply` or `restore` since it last started."""
+        return self._changes[-1] if self._changes else None
+
+    @property
+    def last_restore(self) -> Event | None:
+        """The server's last call of `restore` since it last started."""
+        return next((event for event in self._changes[:1] if event.notifies("restored")), None)
+
+    @property
+    def last_start(self) -> Event:
+        """The server's last start, at which it recovered its state."""
+        return next(each for each in reversed(self.cluster.trace.events) if each.kind == "start")
 
     @property
     def commands(self) -> list[Any]:

@@ -12,7 +12,8 @@ from typing import Any, NamedTuple, TypeVar, Unpack
 import msgspec
 
 from autograder.cluster.client import Client
-from autograder.cluster.runner.violation import Facts
+from autograder.cluster.runner.rejected import ReplyTo, last_request, last_response
+from autograder.cluster.runner.violation import Facts, add_rejected
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.invariants import ScriptedFigure3
 from autograder.suites.raft.explanations.causes import find_cause
@@ -40,7 +41,7 @@ from autograder.suites.raft.harness.wire import (
     Vote,
     agreed,
 )
-from autograder.testkit import Cluster, Member, Message, Requirement, Violation
+from autograder.testkit import Cluster, Event, Member, Message, Requirement, Violation
 from labs.node import NotSupported, RPCError
 
 BodyT = TypeVar("BodyT", bound=RpcBody)
@@ -139,7 +140,7 @@ class ScriptedPeers:
             try:
                 self._receive(ReceivedRequest(self.cluster.now, message.dest, body, message.msg_id))
             except AssertionError as failure:
-                self.cluster.engine.fail(failure)
+                self.cluster.engine.fail(add_rejected(failure, message))
             self.cluster.notify()
         elif message.msg_id is not None:  # a message that the student's design has added
             error = NotSupported(f"{message.dest} has no handler for {message.type!r}")
@@ -303,6 +304,29 @@ class ScriptedPeers:
         except AssertionError:
             raise failure(f"within {timeout:g} s") from None
         await asyncio.sleep(ARRIVAL_WINDOW)
+
+    def sending(self, body: RpcBody) -> Event | None:
+        """Return the event in which the server last sent this request or reply."""
+        return self._last_event("send", body)
+
+    def arrival(self, body: RpcBody) -> Event | None:
+        """Return the event in which the server last received this request or reply."""
+        return self._last_event("deliver", body)
+
+    @property
+    def last_response(self) -> ReplyTo | None:
+        """The server's reply to the last request that reached it, or that request if it sent none."""
+        return last_response(self.cluster, self.server.id)
+
+    @property
+    def last_input(self) -> Event | None:
+        """The arrival of the last request that reached the server."""
+        return last_request(self.cluster, self.server.id)
+
+    def _last_event(self, kind: str, body: RpcBody) -> Event | None:
+        events = reversed(self.cluster.trace.events)
+        own = (event for event in events if (event.kind, event.node) == (kind, self.server.id))
+        return next((e for e in own if e.message and wire.read(e.message) == body), None)
 
     def election(self, after_term: int, since: int = 0) -> Exchange | None:
         """Return the first `RequestVote` of a later term in `received[since:]`, if there is one."""

@@ -126,7 +126,8 @@ async def _must_remember(harness: Harness, term: int, votes: dict[int, str], eve
     status = await harness.status()
     if status.term < term:
         raise req.SAVES_TERM.broken(
-            f"{event}; now it is in term {status.term}; expected at least {term}"
+            f"{event}; now it is in term {status.term}; expected at least {term}",
+            rejected=harness.last_start,
         )
     for voted_in, candidate in votes.items():
         voted = f"{event}; it had voted for {candidate} in term {voted_in}"

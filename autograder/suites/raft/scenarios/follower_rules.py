@@ -34,7 +34,7 @@ async def _must_reject(harness: Harness, term: int, after: tuple[int, int]) -> i
     for entries, commit in (((), 0), ((Entry(term, "z"),), index + 1), ((), index + 1)):
         reply = await harness.append("n3", term, *entries, after=after, commit=commit)
         if reply.success:
-            moment = harness.cluster.engine.now
+            moment, acceptance = harness.cluster.engine.now, harness.sending(reply)
             if entry[0] == index and not entries:  # it may never have stored the right entry
                 await harness.must_accept("n3", term, after=entry)
             raise req.CONSISTENCY_CHECK.broken(
@@ -42,6 +42,7 @@ async def _must_reject(harness: Harness, term: int, after: tuple[int, int]) -> i
                 f"with {describe_previous(after)}; expected a rejection",
                 moment=moment,
                 details={"index": index, "other_index": entry[0]},
+                rejected=acceptance,
             )
         hints.append(reply.next_index)
     return max(hints) - index
@@ -211,6 +212,7 @@ async def snapshot_boundaries(harness: Harness, interlude: Step) -> None:
                 f"n1 had applied entry {base + 1}, and restored a snapshot up to that entry; expected "
                 "it to ignore the snapshot",
                 details={"index": base + 1, "action": "restored"},
+                rejected=harness.last_restore,
             )
         await harness.must_have_last_entry()
     await interlude(harness)
@@ -271,5 +273,6 @@ async def send_from(harness: Harness, leader: Peer, previous: int) -> None:
     raise req.ACCEPTS_AFTER_SNAPSHOT.broken(
         f"n1 has a snapshot up to entry 10, and rejected AppendEntries with prevLogIndex="
         f"{', '.join(map(str, tried))}, the last with next_index={hint}, so the leader "
-        "can never send it new entries; expected success, or a next_index after the snapshot"
+        "can never send it new entries; expected success, or a next_index after the snapshot",
+        rejected=harness.last_response,
     )

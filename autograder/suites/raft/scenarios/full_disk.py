@@ -110,6 +110,7 @@ async def requests_on_a_full_disk(harness: Harness, requests: Requests) -> None:
                 raise req.LEADS_BY_MAJORITY.broken(
                     f"{event}; now it reports that it is the leader of that term",
                     details={"led": term},
+                    rejected=harness.last_input,
                 )
             if not any(replies):
                 event += ", and both calls failed"
@@ -153,7 +154,8 @@ async def _send(harness: Harness, request: Request) -> Reply | None:
     if isinstance(reply, Appended) and not reply.success and reply.term <= request.term:
         raise req.REPORTS_FULL_DISK.broken(
             f"with a full disk, n1 replied {reply} to AppendEntries whose previous entry it has; "
-            "expected the error Unavailable"
+            "expected the error Unavailable",
+            rejected=harness.sending(reply),
         )
     return reply
 
@@ -173,6 +175,7 @@ async def _must_have_old_log(
             f"{event}; then it accepted a heartbeat after {describe_entry(request.last)}; expected a "
             "rejection, because it could not store that entry",
             details={"index": request.last[0]},
+            rejected=harness.sending(reply),
         )
 
 
@@ -186,7 +189,7 @@ async def _must_resume(harness: Harness, request: Request, event: str) -> Reply:
         raise req.RESUMES.broken(
             f"{sent}, and the call failed: {error}; expected a reply"
         ) from None
-    moment = harness.cluster.engine.now
+    response = harness.sending(reply)
     if isinstance(request, RequestVote) and not agreed(reply) and await _disregards_votes(harness):
         return reply
     if not agreed(reply) and not accepted(reply) and reply.term == request.term:
@@ -198,7 +201,7 @@ async def _must_resume(harness: Harness, request: Request, event: str) -> Reply:
             f"{sent} and replied {reply}; expected it to accept, because the failed write must have no "
             "effect",
             involved=[_sender(request)],
-            moment=moment,
+            rejected=response,
         )
     return reply
 
@@ -285,6 +288,7 @@ async def _submit(harness: Harness) -> None:
         raise req.FAILED_WRITE.broken(
             f"submit raised Unavailable for {wrong}, but n1 applied {harness.commands}",
             details={"action": "applied"},
+            rejected=[harness.application(wrong[0]), harness.submission(wrong[0])],
         )
 
 

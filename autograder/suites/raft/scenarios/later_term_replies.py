@@ -39,6 +39,7 @@ async def to_vote_request(harness: Harness) -> None:
             f"{event}; then n1 replied {vote} to the first candidate of that term; expected it to "
             "grant the vote",
             involved=["n3"],
+            rejected=harness.sending(vote),
         )
     await harness.must_start_election_after(term, event)
 
@@ -145,7 +146,7 @@ class _Peers:
         harness.stop_following()
         await asyncio.sleep(REACTION_TIME)
         term, event = self.rejection.term, f"n3 replied {self.rejection} to n1's {name}"
-        await must_step_down(harness, term, event)
+        await must_step_down(harness, term, event, self.rejection)
         return term, event
 
 

@@ -11,6 +11,8 @@ from collections.abc import Iterable
 
 from autograder.base.wording import short
 from autograder.suites.raft import requirements as req
+from autograder.suites.raft.explanations.rejected import leadership
+from autograder.suites.raft.harness.exchanges import exchanges
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.one_server import Harness
 from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, Responder
@@ -31,7 +33,7 @@ from autograder.suites.raft.harness.wire import (
     describe_entry,
 )
 from autograder.suites.raft.scenarios.starting_states import Step
-from autograder.testkit import Requirement, Violation, cases
+from autograder.testkit import Message, Requirement, Violation, cases
 from labs.node import RPCError, Unavailable
 
 
@@ -105,6 +107,7 @@ async def must_converge(harness: Harness, follow: Responder, command: str) -> No
             f"submit({command!r}) returned {describe_entry(place)}, but n1 applied "
             f"{short(harness.applied[-1][2])} last, as {describe_entry(harness.applied[-1][:2])}",
             details={"index": place[0], "other_index": harness.applied[-1][0], "action": "applied"},
+            rejected=[harness.last_change, harness.submission(command)],
         )
     old = harness.log.commands_up_to(harness.log.last[0])
     if harness.machine[: len(old)] != old:
@@ -122,6 +125,14 @@ async def must_converge(harness: Harness, follow: Responder, command: str) -> No
             )
 
 
+def _announcement(harness: Harness, peer: str, commit: int) -> Message | None:
+    """Find the first request of the server's current leadership that told a peer a commit index."""
+    calls = exchanges(harness.cluster, "n1", peer)
+    led = leadership(calls, "n1", calls[-1].request.term) if calls else []
+    telling = (each for each in led if getattr(each.request, "leader_commit", 0) >= commit)
+    return next((each.request_message for each in telling), None)
+
+
 def _must_not_commit(harness: Harness, command: object, why: str, unmet: Requirement) -> None:
     if command in harness.machine:
         index = next((index for index, _, each in harness.applied if each == command), 0)
@@ -129,6 +140,7 @@ def _must_not_commit(harness: Harness, command: object, why: str, unmet: Require
             f"n1 applied {short(command)}, {why}",
             details={"index": index, "action": "applied"},
             moment=round(harness.applied_at[index] * 1e6) if index else None,
+            rejected=harness.application(command),
         )
     for name, peer in harness.followers.items():
         if command in peer.commands:
@@ -136,6 +148,7 @@ def _must_not_commit(harness: Harness, command: object, why: str, unmet: Require
                 f"n1 sent {name} leaderCommit={peer.commit}, which covers {short(command)}, {why}",
                 involved=[name],
                 details={"index": peer.commit},
+                rejected=_announcement(harness, name, peer.commit),
             )
 
 
@@ -260,6 +273,7 @@ async def sends_entries(harness: Harness, interlude: Step) -> None:
                 f"more than {MAX_HEARTBEAT_GAP:g} s later; expected only heartbeats",
                 involved=[peer],
                 details={"index": place[0]},
+                rejected=harness.sending(body),
             )
 
 
@@ -273,7 +287,8 @@ async def alone(harness: Harness, interlude: Step) -> None:
         if await harness.submit(commands[-1]) is None:
             raise req.ELECTS_LEADER.broken(
                 f"n1 is the only server of its group, but after {ELECTION_LIMIT:g} s submit returned None; "
-                "expected it to be the leader"
+                "expected it to be the leader",
+                rejected=harness.submission(commands[-1]),
             )
         await harness.must_hold(commands)
         await interlude(harness)

@@ -89,6 +89,8 @@ async def _must_change_nothing(
     unchanged = status.term >= term and status.leads == leads
     if not unchanged:
         raise unexpected_status(status, term).broken(
-            f"{event}; now it reports {status}; expected no change", involved=[request.peer]
+            f"{event}; now it reports {status}; expected no change",
+            involved=[request.peer],
+            rejected=harness.arrival(reply),
         )
     await harness.must_keep_vote("n5", term, f"{event}, and it had already voted")

@@ -213,6 +213,7 @@ async def _run(harness: Harness, race: Race, gap: int) -> None:
             f"leader of term {term}; expected a follower",
             involved=["n3"],
             details={"led": term},
+            rejected=harness.arrival(request),
         )
 
 

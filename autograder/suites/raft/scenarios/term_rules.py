@@ -7,7 +7,8 @@ from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.harness.exchanges import Exchange
+from autograder.suites.raft.explanations.rejected import early_election
+from autograder.suites.raft.harness.exchanges import Exchange, exchanges
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.group import unexpected_status
 from autograder.suites.raft.harness.one_server import Harness
@@ -22,6 +23,7 @@ from autograder.suites.raft.harness.wire import (
     Entry,
     Request,
     RequestVote,
+    RpcBody,
     Vote,
     accepted,
     agreed,
@@ -96,13 +98,15 @@ async def earlier_terms(harness: Harness, requests: Requests, roles: Roles = ROL
                     else req.REJECTS_OLD_TERM
                 )
                 raise unmet.broken(
-                    f"{event}; it replied {reply}; expected a rejection with its own term"
+                    f"{event}; it replied {reply}; expected a rejection with its own term",
+                    rejected=harness.sending(reply),
                 )
             status = await harness.status()
             unchanged = status == (term, True) if become is become_leader else status.term >= term
             if not unchanged:
                 raise unexpected_status(status, term).broken(
-                    f"{event}; now n1 reports {status}; expected no change"
+                    f"{event}; now n1 reports {status}; expected no change",
+                    rejected=harness.arrival(request),
                 )
         if harness.log.commands:  # the requests must have left the log and the state machine alone
             if become is not become_leader:
@@ -124,11 +128,12 @@ async def later_terms(harness: Harness, requests: Requests) -> None:
             event = f"n1 was in term {old} and received {_name(request)} of term {request.term}"
             if reply.term != request.term:
                 raise req.ADOPTS_TERM.broken(
-                    f"{event}; it replied {reply}; expected the new term in the reply"
+                    f"{event}; it replied {reply}; expected the new term in the reply",
+                    rejected=harness.sending(reply),
                 )
             if become is become_candidate:
                 await _grant_old_requests(harness, old)
-            await must_step_down(harness, request.term, event)
+            await must_step_down(harness, request.term, event, request)
             if harness.log.commands:
                 await must_reject_commands(harness, event)
             if become is not become_follower:
@@ -142,6 +147,7 @@ async def must_reject_commands(harness: Harness, event: str) -> None:
         raise req.ONLY_LEADER_APPENDS.broken(
             f"{event}, and submit returned {describe_entry(place)}; expected None",
             details={"index": place[0]},
+            rejected=harness.submission("refused"),
         )
 
 
@@ -152,13 +158,21 @@ async def _grant_old_requests(harness: Harness, term: int) -> None:
     await asyncio.sleep(REACTION_TIME)
 
 
-async def must_step_down(harness: Harness, term: int, event: str) -> None:
-    """Check that the server is not the leader, and has at least this term."""
+async def must_step_down(
+    harness: Harness, term: int, event: str, cause: RpcBody | None = None
+) -> None:
+    """Check that the server is not the leader, and has at least this term.
+
+    `cause` is the message that had the term. Without one, the server has just restarted.
+    """
     status = await harness.status()
     stepped_down = status.term >= term and not status.leads
     if not stepped_down:
         unmet = req.ADOPTS_TERM if status.term < term else req.LEADS_BY_MAJORITY
-        raise unmet.broken(f"{event}; now n1 reports {status}; expected a follower in term {term}")
+        raise unmet.broken(
+            f"{event}; now n1 reports {status}; expected a follower in term {term}",
+            rejected=harness.arrival(cause) if cause else harness.last_start,
+        )
 
 
 async def starts_no_election(
@@ -173,16 +187,19 @@ async def starts_no_election(
             )
     if election := harness.election(request.term, since):
         why = f"the leader of term {request.term} sent it {_name(request)} every 0.05 s"
-        raise needless_election(req.FOLLOWS, election, why)
+        raise needless_election(harness, req.FOLLOWS, election, why)
 
 
-def needless_election(unmet: Requirement, election: Exchange, although: str) -> Violation:
+def needless_election(
+    harness: Harness, unmet: Requirement, election: Exchange, although: str
+) -> Violation:
     """Return the failure for an election that the server should not have started."""
     return unmet.broken(
         f"n1 started an election for term {election.request.term} at {election.sent / 1e6:.3f} s, "
         f"although {although}",
         details={"action": "request_vote"},
         moment=election.sent,
+        rejected=early_election(exchanges(harness.cluster), election),
     )
 
 
@@ -204,8 +221,11 @@ async def entries_keep_it_quiet(harness: Harness) -> None:
         if reply.term != term:
             why = f"the leader of term {term} sent it a new entry every {HEARTBEAT_INTERVAL:g} s"
             if election := harness.election(term):
-                raise needless_election(req.FOLLOWS, election, why)
-            raise req.FOLLOWS.broken(f"n1 replied with term {reply.term}, although {why}")
+                raise needless_election(harness, req.FOLLOWS, election, why)
+            raise req.FOLLOWS.broken(
+                f"n1 replied with term {reply.term}, although {why}",
+                rejected=harness.sending(reply),
+            )
         await asyncio.sleep(HEARTBEAT_INTERVAL)
 
 
@@ -217,7 +237,10 @@ async def candidate_steps_down(harness: Harness, requests: Requests) -> None:
         reply = await harness.ask("n3", request)
         event = f"n1 was a candidate in term {term} and received {_name(request)} of that term"
         if (reply.term, accepted(reply)) != (term, True):
-            raise req.FOLLOWS.broken(f"{event}; it replied {reply}; expected it to accept")
+            raise req.FOLLOWS.broken(
+                f"{event}; it replied {reply}; expected it to accept",
+                rejected=harness.sending(reply),
+            )
         moment = harness.cluster.engine.now
         vote = await harness.vote("n2", term, (harness.log.last[0] + 1, term))
         if vote.vote_granted:

@@ -128,6 +128,7 @@ class _Trial:
                 f"submit({short(command)}) returned {describe_entry(place)}, as an earlier call did; "
                 "expected a new entry for each call",
                 details={"index": place[0]},
+                rejected=self._harness.submission(command),
             )
         self._submitted.append(_Submission(place, command, self._harness.cluster.now))
 
@@ -197,6 +198,7 @@ class _Trial:
                     f"n1 had not applied {short(command)}, {describe_entry(place)}, {1000 * took:.0f} ms "
                     f"after it was submitted; expected at most {1000 * COMMIT_LIMIT:g} ms",
                     details={"index": place[0]},
+                    rejected=self._harness.application(command),
                 )
 
     async def _must_converge(self) -> None:
@@ -216,6 +218,7 @@ class _Trial:
                     f"submit({short(command)}) returned {describe_entry(place)}, but n1 applied "
                     f"{found} for it; expected that command",
                     details={"index": place[0], "action": "applied"},
+                    rejected=harness.application(applied.get(place), place[0]),
                 )
         for peer in harness.peers:
             await _must_catch_up(harness, peer, last, ELECTION_LIMIT, "replies to every request")

@@ -24,7 +24,7 @@ async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:
         term = harness.next_term()
         vote = await harness.vote(peer, term, last)
     if not vote.vote_granted:
-        moment = harness.cluster.engine.now
+        moment, refusal = harness.cluster.engine.now, harness.sending(vote)
         await _check_log_and_comparison(harness)
         raise req.GRANTS_VOTE.broken(
             f"n1 replied {vote} to the first candidate of term {term}, whose log ends with "
@@ -33,6 +33,7 @@ async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:
             involved=[peer],
             details={"index": harness.log.last[0]},
             moment=moment,
+            rejected=refusal,
         )
     return term
 
@@ -46,6 +47,7 @@ async def must_grant_again(harness: Harness, peer: str, term: int, last: tuple[i
             "repeated; expected it to grant the vote again",
             involved=[peer],
             details={"voted_in": term},
+            rejected=harness.sending(again),
         )
 
 
@@ -71,7 +73,8 @@ def _less_up_to_date(index: int, term: int) -> list[tuple[int, int]]:
 async def must_refuse(harness: Harness, term: int, last: tuple[int, int]) -> None:
     """Check that the server refuses its vote to n3, whose log is less up-to-date and ends at `last`."""
     own = harness.log.last
-    if not (await harness.vote("n3", term, last)).vote_granted:
+    vote = await harness.vote("n3", term, last)
+    if not vote.vote_granted:
         return
     moment, reported, evidence = harness.cluster.engine.now, own, ""
     with suppress(AssertionError):  # the server starts no election
@@ -85,6 +88,7 @@ async def must_refuse(harness: Harness, term: int, last: tuple[int, int]) -> Non
         moment=moment,
         involved=["n3"],
         details={"index": own[0], "voted_in": term},
+        rejected=harness.sending(vote),
     )
 
 
@@ -130,6 +134,7 @@ async def one_vote(harness: Harness, interlude: Step) -> None:
             f"and {votes[1]}; expected exactly one vote",
             involved=["n3", "n4"],
             details={"voted_in": term},
+            rejected=harness.sending(votes[1]),
         )
     event = "n1 voted for a candidate that lost the election to n2, and then"
     await harness.must_accept("n2", term, after=last, event=event)
@@ -182,6 +187,7 @@ async def _own_entries_count(harness: Harness) -> None:
             f"n1 committed {describe_entry(own)} as the leader, but then voted in term {vote.term} for a "
             f"candidate whose log ends with {describe_entry(behind)}; expected a rejection",
             details={"index": index, "voted_in": vote.term},
+            rejected=harness.sending(vote),
         )
     await harness.extend()
     await harness.must_have_last_entry()
@@ -203,6 +209,7 @@ async def _vote_and_entry_together(harness: Harness) -> None:
             f"{describe_entry((last[0] + 1, term))} and voted in term {later} for a candidate whose "
             f"log ends with {describe_entry(last)}; expected it to reject one of them",
             details={"index": last[0] + 1, "voted_in": later},
+            rejected=[harness.sending(vote), harness.sending(reply)],
         )
 
 
@@ -222,5 +229,6 @@ async def compare_logs(harness: Harness) -> None:
             f"n1 rejected a less up-to-date candidate in term {new}, and then replied {vote} "
             "to one whose log equals its own; expected it to grant the vote, because it had not voted yet",
             details={"voted_in": new},
+            rejected=harness.sending(vote),
         )
     await harness.must_have_last_entry()

@@ -28,7 +28,7 @@ from autograder.suites.support.operations.requests import (
     is_result,
 )
 from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
-from autograder.testkit import Cluster, Requirement, Violation
+from autograder.testkit import Cluster, Event, Requirement, Violation
 
 _STEPS = "freeze", "install", "delete"
 _MAX_CHANGES = 4  # that a failure lists
@@ -87,6 +87,7 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
         involved=[route.server, route.client],
         details={"shard": shard},
         subjects=[exchange.key or f"shard {shard}"],
+        rejected=exchange.response(cluster),
     )
 
 
@@ -220,20 +221,22 @@ def _renumbered(
     cluster: Cluster, operations: Iterable[Operation], error: Violation
 ) -> Violation | None:
     """Blame the clerk if the attempts at a put had different client names or numbers."""
-    attempts: dict[str, list[tuple[int, str]]] = defaultdict(list)
+    attempts: dict[str, list[tuple[Event, str]]] = defaultdict(list)
     for event in cluster.trace.events:
         if event.kind == "send" and event.message and event.message.type == "put":
             put = event.message.body
             args = put.get("key"), put.get("value"), put.get("version")  # they may be unhashable
             name = f"number {put.get('number')} of {put.get('client')!r}"
-            attempts[repr(args)].append((event.now, name))
+            attempts[repr(args)].append((event, name))
     for operation in operations:
         sent = attempts[repr(operation.args)]
-        for (before, first), (now, second) in pairwise(sent):
-            if before >= operation.invoked and first != second:
+        for (before, first), (retry, second) in pairwise(sent):
+            if before.now >= operation.invoked and first != second:
                 clerk = operation.client
                 message = f"{error}\n{clerk} sent {operation} as {first}, and again as {second}."
-                return req.SAME_NUMBER.broken(message, error.evidence, at_fault=clerk, moment=now)
+                return req.SAME_NUMBER.broken(
+                    message, error.evidence, at_fault=clerk, rejected=[retry, before]
+                )
     return None
 
 
@@ -286,7 +289,7 @@ def _wrong_owner(cluster: Cluster, error: Violation, requirement: Requirement) -
                 f"configuration {step.request.body['config']} and knew of no later configuration.",
                 error.evidence,
                 at_fault=server,
-                moment=cluster.trace.events[exchange.replied].now,
+                rejected=exchange.response(cluster),
             )
     return None
 

@@ -73,6 +73,7 @@ def _blame(
         at_fault=put.client,
         files=req.ASSIGNMENT_FILES if requirement is req.BALANCED else req.CONTROLLER_FILES,
         moment=round(put.now * 1e6),
+        rejected=put.message,
     )
 
 

@@ -8,13 +8,14 @@ from msgspec.structs import replace
 
 from autograder.checkers import Operation
 from autograder.cluster.runner.ending import failure_message
-from autograder.cluster.runner.violation import record_of
+from autograder.cluster.runner.violation import record_of, with_rejected
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.explanations.config_history import name_with_config
 from autograder.suites.shards.harness.fakes import ConfigStore, FakeGroupsBase
 from autograder.suites.support.explanations.attempts import describe_attempts
+from autograder.suites.support.explanations.causes import cites
 from autograder.suites.support.operations.requests import OK, Request, RequestFailed
-from autograder.testkit import Cluster, Violation
+from autograder.testkit import Cluster, Event, Violation
 
 
 def diagnose_call(
@@ -35,7 +36,12 @@ def diagnose_call(
         requirement = req.FINISHES
     else:
         requirement = req.AWAITS_SHARDS if error.outcome == OK else req.RETURNS
-    return requirement.broken(str(error), at_fault=call.node, files=req.CONTROLLER_FILES)
+    return requirement.broken(
+        str(error),
+        at_fault=call.node,
+        files=req.CONTROLLER_FILES,
+        rejected=_ask_event(cluster, call),
+    )
 
 
 def add_requests(
@@ -51,4 +57,11 @@ def add_requests(
         return None
     requests = describe_attempts(cluster, call, name_with_config)
     record = replace(record, files=record.files or req.CONTROLLER_FILES)
+    if cites(error, req.MAKES_CHANGE, req.CHANGES_ONCE, req.AWAITS_SHARDS):
+        record = with_rejected(record, _ask_event(cluster, call))
     return Violation(f"{failure_message(error)}\n{requests}").with_record(record)
+
+
+def _ask_event(cluster: Cluster, call: Operation) -> Event | None:
+    asked = (e for e in cluster.trace.events if (e.node, e.now) == (call.node, call.invoked))
+    return next((event for event in asked if event.calls(call.name)), None)

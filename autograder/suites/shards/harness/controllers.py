@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from autograder.base.catalog import SUITES
 from autograder.checkers import Operation
+from autograder.cluster.runner.violation import add_rejected
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.checks.assignments import Change, stored_configs
 from autograder.suites.shards.checks.move_checking_groups import MoveCheckingGroups
@@ -140,7 +141,7 @@ class ControllerHarness:
                 if not any(
                     call.imbalance("spread") or call.needless_moves("spread") for call in calls
                 ):
-                    raise failure
+                    raise add_rejected(failure, put.message)
                 self._is_spread_wrong = True
 
     # ---- faults ----------------------------------------------------------------------------------

@@ -15,6 +15,7 @@ import msgspec
 
 from autograder.base.wording import format_call, join_names, short
 from autograder.checkers import MAYBE
+from autograder.cluster.runner.violation import add_rejected
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.checks.assignments import stored_configs
 from autograder.suites.shards.explanations.config_history import diagnose_controllers
@@ -144,6 +145,7 @@ class FakeGroupsBase(ABC):
         self.requests = 0
         self.last_ignored = -math.inf
         self._cluster = cluster
+        self._handled: Message | None = None  # the request that a group is handling
         for name in names:
             self.replace_server(name)
 
@@ -158,7 +160,9 @@ class FakeGroupsBase(ABC):
             elif id not in self.servers[group]:
                 self._cluster.injected(f"{id} is down, because group {group} now has other servers")
             else:
+                self._handled = message
                 self._receive(group, message)
+                self._handled = None
                 return
             self.last_ignored = self._cluster.now
 
@@ -179,8 +183,8 @@ class FakeGroupsBase(ABC):
             last = self.requests
 
     def fail(self, violation: Violation) -> None:
-        """End the test with a failure."""
-        self._cluster.engine.fail(violation)
+        """End the test with a failure, which rejects the request that a group is handling."""
+        self._cluster.engine.fail(add_rejected(violation, self._handled))
 
     @abstractmethod
     def _receive(self, group: str, message: Message) -> None:

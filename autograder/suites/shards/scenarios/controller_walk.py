@@ -224,7 +224,7 @@ class ControllerWalk(Walk):
         is_write = handled.applied and handled.request.key == KEY
         if is_write and (new := self._harness.config_store.config):
             if call:
-                self._check_write(handled.client, call, new)
+                self._check_write(handled, call, new)
             self._stored = new
         if call:
             self._note_progress(call)
@@ -234,7 +234,7 @@ class ControllerWalk(Walk):
                 return ReplyMode(maybe=True)
         return ReplyMode()
 
-    def _check_write(self, id: str, call: _Call, new: Config) -> None:
+    def _check_write(self, put: HandledRequest, call: _Call, new: Config) -> None:
         old = self._stored
         for group in sorted(old.groups.keys() ^ new.groups.keys()):
             name, verb = ("join", "added") if group in new.groups else ("leave", "removed")
@@ -244,7 +244,8 @@ class ControllerWalk(Walk):
                     f"{verb} group {group}{' again' * is_own} in configuration {new.number}; "
                     f"expected it to make {'its change once' if is_own else 'no other change'}",
                     req.CHANGES_ONCE,
-                    at_fault=id,
+                    at_fault=put.client,
+                    rejected=put.message,
                 )
                 self.cluster.engine.fail(failure)
             call.may_write, call.fulfilled_by = False, new.number

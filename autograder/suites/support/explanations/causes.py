@@ -7,13 +7,14 @@ from collections.abc import Callable
 from itertools import accumulate
 
 from autograder.checkers import Operation
+from autograder.cluster.runner.rejected import ReplyTo
 from autograder.cluster.runner.violation import (
     cited_requirement,
     mistake_then_symptom,
     record_of,
     timed_out,
 )
-from autograder.suites.support.operations.wire import Mistake, Wire
+from autograder.suites.support.operations.wire import Call, Mistake, Wire
 from autograder.testkit import Cluster, NodeFault, Requirement, Violation
 
 _PROMPT, _SLOW, _SILENT = 1_000, 10_000, 4_000_000  # microseconds that a server takes to reply
@@ -50,7 +51,12 @@ def explain_failures(
             sentence = mistake_then_symptom(mistake.proof, error)
         involved = [*(operation.client for operation in evidence), server]
         return mistake.requirement.broken(
-            sentence, evidence, at_fault=mistake.at_fault, involved=involved, moment=mistake.moment
+            sentence,
+            evidence,
+            at_fault=mistake.at_fault,
+            involved=involved,
+            moment=mistake.moment,
+            rejected=mistake.rejected,
         )
 
     cluster.trace.diagnoses.append(explain)
@@ -59,12 +65,17 @@ def explain_failures(
 
 def blame_delay(wire: Wire, for_clerk: Requirement, for_server: Requirement, clerk: str) -> Mistake:
     """Blame a delay on the clerk if the server was prompt, or on a server that was slow unprovoked."""
-    delays = sorted(
-        (call.answered or wire.cluster.engine.now) - call.arrived
+
+    def delay(call: Call) -> int:
+        return (call.answered or wire.cluster.engine.now) - (call.arrived or 0)
+
+    served = [
+        call
         for call in wire.calls
         if call.arrived is not None and call.message.msg_id is not None
         if call.message.dest == wire.server
-    )
+    ]
+    delays = sorted(map(delay, served))
     if not delays or delays[-1] <= _PROMPT:
         return Mistake(for_clerk, at_fault=clerk)
     is_slow = delays[-1] > _SILENT or delays[len(delays) * 3 // 4] > _SLOW
@@ -78,7 +89,7 @@ def blame_delay(wire: Wire, for_clerk: Requirement, for_server: Requirement, cle
     if not is_slow or faults:
         return Mistake(for_clerk)
     proof = f"{wire.server} left a request without a reply for {delays[-1] / 1e6:.3f} s."
-    return Mistake(for_server, proof, wire.server)
+    return Mistake(for_server, proof, wire.server, rejected=ReplyTo(max(served, key=delay).message))
 
 
 def blame_pace(wire: Wire, for_clerk: Requirement, for_server: Requirement) -> Mistake:

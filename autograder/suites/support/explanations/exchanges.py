@@ -52,6 +52,10 @@ class Exchange:
         """Whether the server lost leadership while the request waited."""
         return self.at_leader and any(name in _STEPPED_DOWN for name, *_ in self.reports)
 
+    def response(self, cluster: Cluster) -> Event:
+        """Return the sending of the reply, or the request's delivery if there is no reply."""
+        return cluster.trace.events[self.replied if self.reply else self.arrived]
+
     def places(self, report: str) -> list[list[Any]]:
         """Return the index and term of each entry that was "submitted" or "committed" meanwhile."""
         return [values[:2] for name, *values in self.reports if name == report]
@@ -116,16 +120,15 @@ def find_exchange(exchanges: list[Exchange], route: Route) -> Exchange | None:
     )
 
 
-def find_wrong_id(cluster: Cluster, failed: Operation) -> tuple[str, str, int] | None:
+def find_wrong_id(cluster: Cluster, failed: Operation) -> tuple[str, str, Message] | None:
     """Find a write to an operation's key whose client name and number were reused or changed.
 
-    Return its clerk, a description and the time of the request.
+    Return its clerk, a description and the request.
     """
     history = [*cluster.history]
     writes: dict[str, Operation] = {}  # the first one with each ID
     ids: dict[int, str] = {}  # the first ID of each write, by its position in the history
-    sends = ((e.now, e.message) for e in cluster.trace.events if e.kind == "send" and e.message)
-    for now, message in sends:
+    for message in (e.message for e in cluster.trace.events if e.kind == "send" and e.message):
         position = message.operation
         if message.type not in ("put", "append") or position is None or position >= len(history):
             continue
@@ -138,7 +141,7 @@ def find_wrong_id(cluster: Cluster, failed: Operation) -> tuple[str, str, int] |
             continue
         name, other_name = (operation_name(e.client, e.name, *e.args) for e in (write, other))
         if other is write:
-            return write.client, f"{name} was sent with {first_id}, and again with {id}.", now
+            return write.client, f"{name} was sent with {first_id}, and again with {id}.", message
         shared = "" if other.client == write.client else "Two clerks used the same name: "
-        return write.client, f"{shared}{other_name} and {name} were both sent with {id}.", now
+        return write.client, f"{shared}{other_name} and {name} were both sent with {id}.", message
     return None

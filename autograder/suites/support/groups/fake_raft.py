@@ -91,7 +91,7 @@ class Server:
         if event.node != self.id:
             return
         if event.kind == "told":
-            self._on_report(event.notification)
+            self._on_report(event)
         elif event.kind == "start":
             self.appended.clear()
             self._write_snapshot()
@@ -99,8 +99,8 @@ class Server:
             self.applied = None
             self._notify()
 
-    def _on_report(self, report: list[Any]) -> None:
-        match report:
+    def _on_report(self, event: Event) -> None:
+        match event.notification:
             case ["committed", index, _, _]:
                 self.applied = index
             case ["submitted", index, term, command]:
@@ -112,11 +112,11 @@ class Server:
             case ["installed", index] if self.applied is not None:  # not the restore of a restart
                 self.applied, self.saved = index, self._offered
             case ["compacted", index, snapshot]:
-                self._record_snapshot(index, snapshot)
+                self._record_snapshot(event, index, snapshot)
             case ["filled", True]:
                 self.disk_was_full = True
 
-    def _record_snapshot(self, index: Any, data: Any) -> None:
+    def _record_snapshot(self, event: Event, index: Any, data: Any) -> None:
         """Record a call of `compact`, or fail the test if its arguments break Raft's interface."""
         snapshot, problem = Snapshot(index, data), ""
         if not isinstance(data, str):
@@ -131,7 +131,7 @@ class Server:
         if problem:
             has_types = isinstance(data, str) and isinstance(index, int)
             requirement = SNAPSHOT_INDEX if has_types else _SNAPSHOT_TYPE
-            self._cluster.engine.fail(requirement.broken(problem, at_fault=self.id))
+            self._cluster.engine.fail(requirement.broken(problem, at_fault=self.id, rejected=event))
         self.snapshots.append(snapshot)
 
     def _write_snapshot(self) -> None:

@@ -17,8 +17,11 @@ def send_reply(cluster: Cluster, message: Message, body: dict[str, Any], late: f
     src, reply = message.dest, {**body, "in_reply_to": message.msg_id}
     line = msgspec.json.encode({"src": src, "dest": message.src, "body": reply})
     engine, network = cluster.engine, cluster.network
-    when = engine.now + int(late * 1e6)
-    engine.at(when, lambda: network.send(engine.now, src, msgspec.Raw(line)))
+
+    def send() -> None:
+        network.send(engine.now, src, msgspec.Raw(line))
+
+    engine.at(engine.now + int(late * 1e6), send)
 
 
 def error_body(code: int, text: str) -> dict[str, Any]:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any, NamedTuple, Self
 
 from autograder.base import error_codes
 from autograder.base.error_codes import error_name
 from autograder.base.wording import short
 from autograder.cluster.client import Client
+from autograder.cluster.errors import ORIGIN
+from autograder.cluster.runner.rejected import ReplyTo
 from autograder.suites.support.operations.pending import PendingOperation, operation_name, overdue
-from autograder.testkit import Cluster, Session, Violation
+from autograder.testkit import Cluster, Event, Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
 REPLY_LIMIT = 1.0  # seconds within which a server replies once it has no reason to wait
@@ -68,6 +71,7 @@ class RequestFailed(Violation):
         super().__init__(str(failure), failure.evidence)
         self.request, self.outcome, self.allowed = request, outcome, allowed
         self.is_overdue = outcome in (None, TIMEOUT)
+        vars(self)[ORIGIN] = request.response()
 
 
 class Request(PendingOperation):
@@ -81,11 +85,21 @@ class Request(PendingOperation):
 
     index: int | None = None
     route: Route | None = None
+    _events: Sequence[Event] = ()
 
     def between(self, cluster: Cluster, client: str, server: str) -> Self:
         """Record the route of a request that has just been started, and return the request."""
         self.route = Route(client, server, len(cluster.trace.events))
+        self._events = cluster.trace.events
         return self
+
+    def response(self) -> ReplyTo | None:
+        """Return the server's response to the request, if the test has sent it itself."""
+        if (route := self.route) is None:
+            return None
+        sent = (event.message for event in self._events[route.position :] if event.kind == "send")
+        own = (each for each in sent if each and (each.src, each.dest) == route[:2])
+        return next(map(ReplyTo, own), None)
 
     async def end(
         self, seconds: float = REPLY_LIMIT, wanted: str = "it to complete by then"

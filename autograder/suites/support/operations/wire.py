@@ -11,6 +11,7 @@ import msgspec
 
 from autograder.base.error_codes import error_name
 from autograder.checkers import Operation
+from autograder.cluster.runner.rejected import Rejectables
 from autograder.testkit import Cluster, Kind, Message, Requirement, Violation
 from labs.node.messages import DECODE_ERRORS
 
@@ -81,11 +82,16 @@ class Mistake(NamedTuple):
     moment: int | None = None
     leads: bool = False  # whether the proof precedes even a check's message about an operation
     evidence: tuple[Operation, ...] = ()
+    rejected: Rejectables = None
 
     def violation(self) -> Violation:
         """Return the failure to raise if no other check has failed."""
         return self.requirement.broken(
-            self.proof, self.evidence, at_fault=self.at_fault, moment=self.moment
+            self.proof,
+            self.evidence,
+            at_fault=self.at_fault,
+            moment=self.moment,
+            rejected=self.rejected,
         )
 
     def without_harm(self, kind: Kind = Kind.DEVIATION) -> Mistake:
@@ -111,6 +117,7 @@ class Wire:
     Attributes:
         calls: The requests, in the order in which they were sent.
         replies: The server's replies with their requests, in the order in which it sent them.
+        reply_messages: The message of each of those replies.
     """
 
     def __init__(self, cluster: Cluster, server: str) -> None:
@@ -118,6 +125,7 @@ class Wire:
         self.server = server
         self.calls: list[Call] = []
         self.replies: list[tuple[Call, StoreBody]] = []
+        self.reply_messages: list[Message] = []
         self._by_id: dict[tuple[str, int | None], Call] = {}
         self._by_number: dict[int, Call] = {}
         for event in cluster.trace.events:
@@ -145,6 +153,7 @@ class Wire:
             call.answered = call.answered or now
             if message.src == self.server:
                 self.replies.append((call, reply := decode_body(message)))
+                self.reply_messages.append(message)
                 call.error_text = str(message.body.get("text", "")) if reply.code else ""
 
     def sent_during(self, operation: Operation) -> list[Call]:

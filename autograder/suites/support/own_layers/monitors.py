@@ -10,6 +10,7 @@ from collections.abc import Collection
 from typing import Any, NamedTuple
 
 from autograder.base.wording import short
+from autograder.cluster.runner.violation import add_rejected
 from autograder.suites.raft import requirements as raft
 from autograder.suites.raft.checks.invariants import Figure3, Place
 from autograder.suites.support.groups import rsm_requirements as rsm
@@ -131,7 +132,7 @@ class RsmContract:
     def _on_event(self, event: Event) -> None:
         is_ours = event.kind == "told" and event.node in self._servers
         if is_ours and (problem := self._problem(event.node, event.notification)):
-            self._cluster.engine.fail(BrokenContract("replicated", problem))
+            self._cluster.engine.fail(BrokenContract("replicated", add_rejected(problem, event)))
 
     def _problem(self, server: str, report: list[Any]) -> Violation | None:
         match report:

@@ -52,12 +52,14 @@ class HandledRequest(NamedTuple):
         client: The ID of the process that sent the request.
         request: The get or put.
         error: The error code of the rejection, or `OK` (0).
+        message: The request's message.
     """
 
     now: float
     client: str
     request: Get | Put
     error: int
+    message: Message
 
     @property
     def applied(self) -> bool:
@@ -194,7 +196,7 @@ class FakeStore:
             send_reply(self._cluster, message, error_body(Unavailable.code, "the store is busy"))
             return
         error, reply = self._execute(request)
-        handled = HandledRequest(self._cluster.now, message.src, request, error)
+        handled = HandledRequest(self._cluster.now, message.src, request, error, message)
         self.requests.append(handled)
         mode = self.policy(handled)
         if self.ends_maybes and handled.allows_maybe:

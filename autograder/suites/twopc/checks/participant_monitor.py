@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from autograder.base.wording import short
+from autograder.cluster.runner.violation import add_rejected
 from autograder.report.diagram_input import decode_body
 from autograder.suites.support.groups.group import Group
 from autograder.suites.support.groups.simulated_group import SimulatedGroup
@@ -84,7 +85,7 @@ class ParticipantMonitor:
         elif event.kind == "deliver" and message.type in _REQUESTS:
             self._on_request(message)
         elif event.kind == "send" and (problem := self._problem(message)):
-            self._cluster.engine.fail(problem)
+            self._cluster.engine.fail(add_rejected(problem, event))
 
     def _leads(self, server: str) -> bool:
         if not isinstance(self._group, SimulatedGroup):

@@ -35,6 +35,7 @@ def wrong_message(
         involved=[message.src, message.dest],
         details=focus(transaction),
         moment=moment,
+        rejected=message,
     )
 
 

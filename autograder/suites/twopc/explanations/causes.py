@@ -51,6 +51,7 @@ def find_cause(cluster: Cluster, monitor: Monitor, error: Exception) -> Violatio
             at_fault=suspect(cluster, event.node),
             details=focus(transaction),
             moment=event.now,
+            rejected=event,
         )
     # A correct server may reject a request that deviates.
     for deviation in filter(None, (monitor.clerk_deviation, *monitor.deviations.values())):

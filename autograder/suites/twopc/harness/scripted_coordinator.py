@@ -10,6 +10,8 @@ from typing import Any, NamedTuple
 
 from autograder.base.error_codes import error_name
 from autograder.base.wording import short
+from autograder.cluster.runner.rejected import last_response
+from autograder.cluster.runner.violation import add_rejected
 from autograder.suites.support.operations.endpoints import attach_client
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.checks.coordinator_monitor import SLACK
@@ -22,7 +24,7 @@ from autograder.suites.twopc.checks.ledger import (
 from autograder.suites.twopc.checks.participant_monitor import ParticipantMonitor
 from autograder.suites.twopc.harness import nodes
 from autograder.suites.twopc.harness.group import SteeredGroup
-from autograder.testkit import Cluster, Event
+from autograder.testkit import Cluster, Event, Requirement, Violation
 from labs.node import CallTimeout, RPCError, TransactionConflict
 
 _REPLY_LIMIT = 0.1  # seconds (rule 1); well within the time that `Ask` waits for a reply
@@ -166,8 +168,15 @@ class ScriptedCoordinator:
             )
         finally:
             self._replier = leader.id
-        raise self._blame.violation(
-            broken, leader.id, body.get("key", subject), f"{leader.id} {problem}"
+        raise self._wrong_reply(broken, body.get("key", subject), f"{leader.id} {problem}")
+
+    def _wrong_reply(
+        self, broken: Requirement, subject: Transaction | str, sentence: str
+    ) -> Violation:
+        """Return the failure for the leader's response to the last request."""
+        failure = self._blame.violation(broken, self._replier, subject, sentence)
+        return add_rejected(
+            failure, last_response(self.group.cluster, self._replier, self.client.id)
         )
 
     async def _try(self, server: str, body: dict[str, Any]) -> None:
@@ -180,9 +189,8 @@ class ScriptedCoordinator:
         """Send `Prepare`, and require this vote."""
         vote = await self.prepare(transaction)
         if vote != yes:
-            raise self._blame.violation(
+            raise self._wrong_reply(
                 req.VOTES_YES if yes else req.VOTES_NO,
-                self._replier,
                 transaction,
                 f"{self._replier} voted {'yes' if vote else 'no'} on {transaction}, which "
                 f"{list_accesses(transaction)}; expected {'yes' if yes else 'no'}, because {why}",
@@ -208,9 +216,8 @@ class ScriptedCoordinator:
         found = await self.get(key)
         if found != expected:
             wrong = req.COMMITTED_VALUE if expected else req.HIDES_LOCKED_KEY
-            raise self._blame.violation(
+            raise self._wrong_reply(
                 req.READABLE if found is None else wrong,
-                self._replier,
                 key,
                 f"{self._replier} replied to Get for {short(key)} with {_describe_entry(found)}; "
                 f"expected {_describe_entry(expected)}, because {why}",

@@ -242,7 +242,9 @@ class ScriptedPeers:
                 f"{message.src} sent {short(message.type)} to {message.dest}; expected only Prepare, "
                 "Commit and Abort"
             )
-            self.cluster.engine.fail(req.ADDRESSES.broken(problem, at_fault=message.src))
+            self.cluster.engine.fail(
+                req.ADDRESSES.broken(problem, at_fault=message.src, rejected=message)
+            )
             return
         transaction, group, _ = sighting
         reply: dict[str, Any] = {"type": f"{message.type}_ok"}
