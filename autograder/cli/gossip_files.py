@@ -16,8 +16,9 @@ from autograder.checkers.histories import edn
 from autograder.checkers.history import Operation
 from autograder.maelstrom.results import completion_type
 from autograder.maelstrom.standalone import Trial
-from autograder.report.diagram import Scene, draw
+from autograder.report.diagram_input import Scene
 from autograder.report.events.lanes import readable_names
+from autograder.report.viewer.pages import run_page
 
 STORE = Path("store")  # where Maelstrom keeps all runs
 
@@ -119,7 +120,7 @@ def _events(history: Iterable[Operation]) -> Iterator[tuple[Operation, str, str]
 
 
 def draw_failure(folder: Path, result: Mapping[str, Any], trial: Trial) -> Path | None:
-    """Write the diagram of an invalid run to a directory and return its path, or None if not invalid."""
+    """Write the page of an invalid run to a directory and return its path, or None if not invalid."""
     if trial.cluster is None or result["valid"] is not False:
         return None
     scene = Scene(
@@ -137,5 +138,5 @@ def draw_failure(folder: Path, result: Mapping[str, Any], trial: Trial) -> Path 
     )
     folder.mkdir(parents=True, exist_ok=True)
     page = folder / "picture.html"
-    page.write_text(draw(scene).page(), encoding="utf-8", errors="replace")
+    page.write_text(run_page("", scene), encoding="utf-8", errors="replace")
     return page

@@ -258,7 +258,7 @@ def _grade_to_html(
     request: GradingRequest, console: Console, page: Path, on_verdict: Progress
 ) -> tuple[Grade, Advice]:
     """Grade, and write the report as a single HTML page that includes its failed runs."""
-    from autograder.report.diagram_files import figures_in  # slow to import
+    from autograder.report.figure_files import figures_in  # slow to import
     from autograder.report.page import grade_page
 
     with tempfile.TemporaryDirectory(prefix="figures-") as directory:

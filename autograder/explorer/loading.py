@@ -46,6 +46,12 @@ def lab_scenarios(lab: str) -> dict[str, Scenario]:
     )
 
 
+def lab_of(scenario: Scenario) -> str:
+    """Return the lab that a scenario belongs to, or "" for a user's own."""
+    file = Path(scenario.test.__code__.co_filename)
+    return file.relative_to(SUITES).parts[0] if file.is_relative_to(SUITES) else ""
+
+
 def file_scenarios(path: Path) -> dict[str, Scenario]:
     """Execute a Python file and return its scenarios by name. The first is the default."""
     filename = str(path.absolute())

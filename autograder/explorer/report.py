@@ -12,15 +12,16 @@ from autograder.base.wording import counted, join_names
 from autograder.cluster.runner.ending import INTERNAL_ERROR
 from autograder.cluster.runner.excerpt import PYTEST_HINT
 from autograder.explorer.injector import MAX_POINTS
+from autograder.explorer.loading import lab_of
 from autograder.explorer.scenario import Scenario
 from autograder.explorer.schedule import DUPLICATE, Schedule
 from autograder.explorer.search import Search
 from autograder.explorer.simulator import SEED, Execution
 from autograder.explorer.story import scene_of, tell
-from autograder.report.diagram import draw
 from autograder.report.diagram_input import cause_fields
 from autograder.report.logs.text import build_log, log_lines
-from autograder.report.render.html import document
+from autograder.report.render.html import render_finding
+from autograder.report.viewer.pages import figures_page, run_figure
 from autograder.report.wrapping import format_fields, wrap, wrap_fields
 
 ReplayCommand = Callable[[Schedule, int], str]  # from a schedule and a seed
@@ -38,12 +39,12 @@ _FAULT_NAMES = {
     "partition": "partitions",
 }
 _FRAME_HEIGHT = 760  # pixels
-_DIAGRAM_ONLY = "<style>.run-title, .run-finding { display: none !important; }</style>"
+_WITHOUT_TEXT = ".run-header { display: none; } .run-viewer { --viewer-height: 700px; }"
 
 
 @dataclass(frozen=True, repr=False)
 class Exploration:
-    """The result of `explore`. A notebook displays it with its diagram, and `print` shows its text.
+    """The result of `explore`. A notebook displays it in the debugger, and `print` shows its text.
 
     Attributes:
         verdict: `FAIL` for a counterexample. `PASS` if every schedule within the bound passed.
@@ -98,12 +99,18 @@ class Exploration:
         return "".join(text for text in lines if not text.startswith("#"))
 
     def diagram(self, words: bool = True) -> str | None:
-        """Return the run's diagram as an HTML page. With `words`, it includes the story."""
+        """Return the run in the debugger, as an HTML page. With `words`, it includes the story."""
         if self.execution is None:
             return None
-        figure = draw(scene_of(self.scenario, self.execution, self.observed, self.command)).figure()
-        inside = figure + self._story_html() if words else _DIAGRAM_ONLY + figure
-        return document(self.scenario.name, inside)
+        scene = scene_of(self.scenario, self.execution, self.observed, self.command)
+        figure = run_figure(
+            lab_of(self.scenario),
+            scene,
+            transcripts=self.execution.outcome.transcripts,
+            finding=self._story_html() + render_finding(scene),
+            is_whole=words,
+        )
+        return figures_page(self.scenario.name, figure, "" if words else _WITHOUT_TEXT)
 
     def _story_html(self) -> str:
         items = "".join(f"<li>{escaped(sentence)}</li>" for sentence in self.story)
@@ -126,7 +133,7 @@ class Exploration:
         return f"{wrap(describe(self.scenario), DEFAULT_WIDTH)}\n\n{self.text()}"
 
     def html(self) -> str:
-        """Return the result as HTML, without the diagram."""
+        """Return the result as HTML, without the debugger."""
         first, *rest = map(escaped, self.summary)
         pre = '<pre style="white-space: pre-wrap; overflow-wrap: anywhere">{}</pre>'.format
         parts = [
@@ -141,11 +148,11 @@ class Exploration:
         return "".join(parts)
 
     def _repr_html_(self) -> str:
-        """Add the diagram in a sandboxed frame, because it contains text from the program."""
+        """Add the debugger in a sandboxed frame, because it contains text from the program."""
         if (page := self.diagram(words=False)) is None:
             return self.html()
         frame = attributes(
-            srcdoc=page, sandbox="allow-scripts", title=f"Diagram of {self.scenario.name}",
+            srcdoc=page, sandbox="allow-scripts", title=f"Debugger for {self.scenario.name}",
             style=f"width: 100%; height: {_FRAME_HEIGHT}px; border: 0; resize: vertical;",
         )  # fmt: skip
         return f"{self.html()}<iframe{frame}></iframe>"

@@ -174,13 +174,13 @@ def _report(
     is_shown = states.may_be_shown(item, verdict, is_worth_replaying(session.runner, reported))
     reported = states.record(session.runner, test, reported, plan, is_shown)
     edits = pages.edits(item, verdict, reported)
-    excerpt = quote_calls(reported)
+    excerpt = quote_calls(reported, edits)
     verdict = msgspec.structs.replace(
         verdict,
         state=summarize_state(reported),
         code=format_excerpt(excerpt),
         excerpt=excerpt,
-        diverged=None if reported.states is None else reported.has_diverged,
+        diverged=reported.has_diverged,
     )
     states.inspect(item, session.runner, test, reported, plan)
     if plan is not None:

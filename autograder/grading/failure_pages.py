@@ -41,6 +41,7 @@ class FailurePages:
 
     Attributes:
         edit_before: The function that finds the edit since the last pass, given a lab and a failure.
+        limits_figures: Whether even a figure with recorded code must be small, because it is stored.
     """
 
     NAME = "autograder-pages"
@@ -49,10 +50,11 @@ class FailurePages:
         self._config, self._option = config, lab_options(config)
         self._cached = 0
         self.edit_before: Callable[[str, TestVerdict], Edit | None] = self._remembered_edit
+        self.limits_figures = True
 
     def edits(self, item: pytest.Item, verdict: TestVerdict, outcome: Outcome) -> Edits | None:
         """Return the lines that changed since the last pass, if the run has recorded code to mark."""
-        has_code = verdict.failure and outcome.states and outcome.states.steps
+        has_code = verdict.failure and _has_code(outcome)
         edit = self.edit_before(lab_name(item.path), verdict) if has_code else None
         return edit.marks() if edit else None
 
@@ -75,7 +77,8 @@ class FailurePages:
             from autograder.report.diagram_files import save_figure, save_page  # slow to import
 
             if figures is not None:
-                save_figure(Path(figures), lab, verdict, outcome, edits)
+                is_whole = not self.limits_figures and _has_code(outcome)
+                save_figure(Path(figures), lab, verdict, outcome, edits, is_whole)
             if pictures is not None:
                 return save_page(Path(pictures), lab, verdict, outcome, edits).resolve().as_uri()
         except OSError as error:
@@ -120,6 +123,10 @@ class FailurePages:
 def failure_pages(config: pytest.Config) -> FailurePages:
     """Return the `FailurePages` of a pytest run."""
     return cast(FailurePages, config.pluginmanager.get_plugin(FailurePages.NAME))
+
+
+def _has_code(outcome: Outcome) -> bool:
+    return bool(outcome.states and outcome.states.steps)
 
 
 def _needs_page(test: TestVerdict) -> bool:

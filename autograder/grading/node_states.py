@@ -28,7 +28,7 @@ from autograder.report.states.moments import Moment, NoSuchMoment, parse_moment
 from autograder.report.summary import preference, problem_of
 
 REPLAY_EVENTS = 50_000  # in the longest run that is replayed unless an option asks for it
-NOT_RECORDED = "Not recorded, because the run is too long."
+NOT_RECORDED = "Not recorded, because the run is too long. To record it, add --pictures DIR."
 STATE_AT_HELP = (
     "print the nodes' state at a time (1.6869), after a message ('#36') or at the end (end) of the run "
     "with --seed. For one node in full, write n1@MOMENT. May be repeated"

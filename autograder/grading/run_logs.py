@@ -11,6 +11,7 @@ from typing import cast
 
 import pytest
 
+from autograder.base.sanitize import escaped
 from autograder.base.shell import display_path
 from autograder.base.verdict import Verdict
 from autograder.cluster.runner.outcome import Outcome
@@ -21,7 +22,7 @@ MAX_PASSING_RUNS = 10  # with more runs per test, `--logs` saves only the failur
 OUTPUT_PROPERTY = "printed"
 _ATTACHED_LINES, _ATTACHED_LENGTH = 200, 300  # a run's last lines, and the characters of each
 LOGS_HELP = (
-    "save each run's printed lines, messages, faults and state in DIR, as a text file and as a page "
+    "save each run's printed lines, messages, faults and state in DIR, as a text file and as the debugger's page "
     f"(with over {MAX_PASSING_RUNS} seeds, only failed runs). -s shows the printed lines directly"
 )
 
@@ -61,9 +62,7 @@ class RunLogs:
         """Show and save a finished run, as the options request. `command` repeats the run."""
         if not (self.enabled and outcome.transcripts):
             return
-        from autograder.report.diagram_input import Scene
         from autograder.report.logs import text  # slow to import
-        from autograder.report.viewer.pages import run_page
 
         self._has_run = True
         passed = outcome.verdict is Verdict.PASS
@@ -73,15 +72,12 @@ class RunLogs:
             self._show(f"\n--- {title}: {outcome.verdict.value} ---\n{printed}")
         if self._directory is not None and self.saves(outcome):
             log = text.build_log(title, command, outcome)
+            page = _page(lab_name(item.path), title, command, outcome)
             stem = self._directory / _file_stem(item, outcome.seed, minimized)
             try:
                 with open(f"{stem}.log", "w", encoding="utf-8") as file:
                     file.writelines(text.log_lines(log))
-                scene = Scene(
-                    title, seen=outcome.seen, verdict=outcome.verdict, events=outcome.trace.events
-                )
-                page = run_page(lab_name(item.path), scene, transcripts=outcome.transcripts)
-                Path(f"{stem}.html").write_text(page, "utf-8")
+                Path(f"{stem}.html").write_text(page, "utf-8", "replace")
             except OSError as error:
                 pytest.exit(f"--logs: cannot save {stem}: {error.strerror}", returncode=4)
 
@@ -126,6 +122,15 @@ class RunLogs:
 def run_logs(config: pytest.Config) -> RunLogs:
     """Return the `RunLogs` of a pytest run."""
     return cast(RunLogs, config.pluginmanager.get_plugin(RunLogs.NAME))
+
+
+def _page(lab: str, title: str, command: str, outcome: Outcome) -> str:
+    from autograder.report.diagram_files import outcome_page  # slow to import
+
+    try:
+        return outcome_page(lab, title, command, outcome)
+    except Exception as error:  # it must not change the test's verdict
+        return escaped(f"This run was not drawn, because of an internal error: {error!r}")
 
 
 def _parse_level(name: str | None) -> int | None:

@@ -1,32 +1,34 @@
-"""Saving and loading the diagrams of failed tests, as files named `<lab>.<test>.html` or `.svg`."""
+"""A run's outcome in the viewer: as a page of its own, or as a figure for a report."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 
-from msgspec.structs import replace
+import msgspec
 
-from autograder.base.verdict import LabVerdict, TestVerdict
+from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.outcome import Outcome
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
-from autograder.report.page import tests_to_illustrate, with_details
+from autograder.report.figure_files import save_file
+from autograder.report.page import render_details, with_details
 from autograder.report.render.diagram_data import MAX_EMBEDDED_EVENTS
 from autograder.report.states.edits import Edits
+from autograder.report.viewer.pages import run_figure, run_page
 
 
-def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:
-    """Combine a test's verdict and its failing run into a `Scene`, the input for a diagram."""
+def outcome_scene(title: str, command: str, outcome: Outcome) -> Scene:
+    """Return the `Scene` of a run that has no verdict of its own. `command` repeats it."""
+    failure = outcome.failure
     return Scene(
-        title=verdict.name,
-        promise=verdict.expected,
-        seen=verdict.evidence,
-        command=verdict.command,
-        minimized=verdict.smaller,
-        rule=verdict.citation,
-        failure=outcome.failure,
-        verdict=verdict.verdict,
+        title=title,
+        promise=failure.expected if failure else "",
+        seen=outcome.seen,
+        command=command,
+        rule=failure.rule.cite(failure.clause) if failure and failure.rule else "",
+        failure=failure,
+        verdict=outcome.verdict,
         events=outcome.trace.events,
         operations=list(outcome.history),
         evidence=outcome.evidence,
@@ -37,11 +39,29 @@ def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:
     )
 
 
+def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:
+    """Combine a test's verdict and its failing run into a `Scene`."""
+    return replace(
+        outcome_scene(verdict.name, verdict.command, outcome),
+        promise=verdict.expected,
+        seen=verdict.evidence,
+        minimized=verdict.smaller,
+        rule=verdict.citation,
+        verdict=verdict.verdict,
+    )
+
+
+def outcome_page(lab: str, title: str, command: str, outcome: Outcome) -> str:
+    """Return a run in the viewer, as a complete page."""
+    return run_page(lab, outcome_scene(title, command, outcome), transcripts=outcome.transcripts)
+
+
 def failure_page(
     lab: str, verdict: TestVerdict, outcome: Outcome, edits: Edits | None = None
 ) -> str:
-    """Return a failure in the viewer, as a complete page."""
-    return _described(draw(failure_scene(verdict, outcome)).page(), verdict, outcome)
+    """Return a test's failure in the viewer, as a complete page."""
+    scene, finding = failure_scene(verdict, outcome), render_details(_stateless(verdict, outcome))
+    return run_page(lab, scene, transcripts=outcome.transcripts, finding=finding, edits=edits)
 
 
 def save_page(
@@ -52,50 +72,36 @@ def save_page(
 
 
 def save_figure(
-    folder: Path, lab: str, verdict: TestVerdict, outcome: Outcome, edits: Edits | None = None
+    folder: Path,
+    lab: str,
+    verdict: TestVerdict,
+    outcome: Outcome,
+    edits: Edits | None = None,
+    is_whole: bool = False,
 ) -> None:
-    """Save a failure as an HTML fragment and as an SVG, for inclusion in a report."""
-    diagram = draw(failure_scene(verdict, outcome), MAX_EMBEDDED_EVENTS)
-    save_file(folder, lab, verdict.name, _described(diagram.figure(), verdict, outcome))
+    """Save a failure as an HTML fragment and as an SVG, for a report. See `run_figure` for `is_whole`.
+
+    A hidden test, which has no command, gets only its message diagram. The viewer's log and values
+    would reveal more of its script, and a program could print whatever it receives.
+    """
+    scene, described = failure_scene(verdict, outcome), _stateless(verdict, outcome)
+    diagram = draw(replace(scene, states=None), MAX_EMBEDDED_EVENTS)
+    if verdict.command:
+        figure = run_figure(
+            lab,
+            scene,
+            transcripts=outcome.transcripts,
+            finding=render_details(described),
+            edits=edits,
+            is_whole=is_whole,
+        )
+    else:
+        figure = with_details(diagram.figure(), described)
+    save_file(folder, lab, verdict.name, figure)
     save_file(folder, lab, verdict.name, diagram.svg(words=False), "svg")
 
 
-def _described(diagram: str, verdict: TestVerdict, outcome: Outcome) -> str:
-    """Add a failure's fields to its diagram, which shows the nodes' state itself if it has any."""
+def _stateless(verdict: TestVerdict, outcome: Outcome) -> TestVerdict:
+    """Return a verdict without the summary of the nodes' state, but with the reason why there is none."""
     notice = outcome.states.notice if outcome.states and not outcome.states.steps else ""
-    return with_details(diagram, replace(verdict, state=notice))
-
-
-def save_file(folder: Path, lab: str, test: str, text: str, suffix: str = "html") -> Path:
-    """Write one diagram file, creating the directory if needed, and return its path."""
-    folder.mkdir(parents=True, exist_ok=True)
-    path = folder / f"{lab}.{test}.{suffix}"
-    path.write_text(text, encoding="utf-8")
-    return path
-
-
-def figures_in(folder: Path) -> Mapping[tuple[str, str], str]:
-    """Return the HTML fragments that `save_figure` wrote, by lab and test."""
-    return _read_files(folder, "html")
-
-
-def drawings_in(folder: Path) -> Mapping[tuple[str, str], str]:
-    """Return the self-contained SVGs that `save_figure` wrote, by lab and test."""
-    return _read_files(folder, "svg")
-
-
-def prune_figures(folder: Path, lab: LabVerdict, pattern: str = "*") -> None:
-    """Delete the matching diagram files, except the HTML fragments that `tests_to_illustrate` selects."""
-    drawn = {path.stem.partition(".")[2] for path in folder.glob("*.html")}
-    needed = {f"{lab.lab}.{test.name}.html" for test in tests_to_illustrate(lab.reported, drawn)}
-    for path in list(folder.glob(pattern)):
-        if path.name not in needed:
-            path.unlink()
-
-
-def _read_files(directory: Path, suffix: str) -> Mapping[tuple[str, str], str]:
-    contents = {}
-    for path in directory.glob(f"*.{suffix}"):
-        lab, _, test = path.stem.partition(".")
-        contents[lab, test] = path.read_text(encoding="utf-8")
-    return contents
+    return msgspec.structs.replace(verdict, state=notice)

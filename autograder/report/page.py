@@ -10,7 +10,7 @@ from autograder.base.verdict import Grade, LabVerdict, TestVerdict, Verdict
 from autograder.base.wording import counted
 from autograder.report.code_text import excerpt_of, fit_excerpt
 from autograder.report.failure_text import split_fields
-from autograder.report.render.html import document, render_heading, render_prose
+from autograder.report.render.html import render_heading, render_prose
 from autograder.report.rule_status import Status, cited_rule, describe_rules
 from autograder.report.short_report import advice_lines, cut_fields, shown_failure
 from autograder.report.summary import (
@@ -53,15 +53,17 @@ def grade_page(
 
     Args:
         grade: The grade.
-        pictures: The output of `Diagram.figure` for failed tests, by lab and test.
+        pictures: The figures that `diagram_files.save_figure` wrote, by lab and test.
         student: The name for the title, which defaults to the solution directory.
         remarks: Warnings about the submission.
         advice: Advice on lines of the student's code, by lab.
         is_local: Whether the reader uses this machine, and can therefore open the tests' files.
     """
+    from autograder.report.viewer.pages import figures_page  # slow to import
+
     title = f"Grade of {line(student or grade.root, NAME)}"
     version = line(grade.provenance.version, NAME)
-    return document(
+    return figures_page(
         title,
         f"<h1>{escaped(title)}</h1>"
         + "".join(f"<p>{escaped(line(text, MAX_SENTENCE))}</p>" for text in remarks)

@@ -4,7 +4,7 @@ import { element } from "./dom.js";
 // A diagram contains strings from the reader's program, so it gets a sandboxed frame without network access.
 // With `hasEditor`, its code locations are links, which post a message to this page.
 export function diagramFrame(name, html, { hasEditor = false } = {}) {
-  const frame = Object.assign(element("iframe", "live-diagram"), { title: `Diagram of ${name}` });
+  const frame = Object.assign(element("iframe", "live-diagram"), { title: `Debugger for ${name}` });
   frame.setAttribute("sandbox", "allow-scripts");
   frame.srcdoc = html.replace("<body ", `<body data-theme="${document.documentElement.dataset.theme}" ${hasEditor ? "data-editor " : ""}`);
   return frame;

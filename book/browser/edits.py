@@ -6,6 +6,7 @@ from functools import lru_cache
 
 import msgspec
 
+from autograder.grading.progress import changes
 from autograder.grading.progress.changes import Files, describe_changes, diff_lines
 
 _CONTEXT = 1  # unchanged lines around each changed place
@@ -26,6 +27,14 @@ class Baselines(msgspec.Struct, frozen=True):
     texts: list[str] = []
     copies: dict[str, dict[str, int]] = {}  # by test, the index of each file's text
     steps: dict[str, str] = {}  # by test, the `Edit.step`
+
+    def last_pass(self, test: str, files: Files) -> changes.Edit | None:
+        """Return a test's baseline, if it has one, with the same files among `files`."""
+        if test not in self.copies:
+            return None
+        step, old = self.steps[test], {name: self.texts[n] for name, n in self.copies[test].items()}
+        since = f"since step {step} passed" if step else "since this test passed"
+        return changes.Edit(old, {name: files.get(name, "") for name in old}, since, not step)
 
     def edit_since(self, test: str, files: Files, is_at_stub: bool) -> Edit | None:
         """Compare a test's baseline, if it has one, with the same files among `files`."""

@@ -24,11 +24,13 @@ from autograder.cluster.replay_plan import parse_plan
 from autograder.cluster.runner.discovery import locate_test, suite_of
 from autograder.cluster.runner.failure_parts import parts_of
 from autograder.cluster.runner.outcome import Outcome
+from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.settings import Settings
 from autograder.cluster.runner.variants import Test
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.grading.advice import advice_of
+from autograder.grading.failure_pages import failure_pages
 from autograder.grading.node_states import NOT_RECORDED
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
@@ -36,9 +38,8 @@ from autograder.grading.progress.changes import Files
 from autograder.grading.source_warnings import find_notices
 from autograder.grading.tests import sum_up
 from autograder.report.code_text import excerpt_of
-from autograder.report.diagram_files import figures_in
 from autograder.report.failure_text import split_fields
-from autograder.report.render.html import document
+from autograder.report.figure_files import figures_in
 from autograder.report.rule_status import cited_rule, describe_findings
 from autograder.report.summary import preference, problem_title
 from book.browser.edits import Baselines, Edit
@@ -47,20 +48,20 @@ from labs.node.hosts.virtual_loop import forbidden
 Send = Callable[[str, str], None]
 _TERMINAL_ADVICE = re.compile(r"; pytest -s shows them| \(pytest -s usually raises [\w ;/.]*\)")
 _LOGGED_PROBLEM = re.compile(r" *[\d.]+ s +\S+ +(?:error|warning):(.*)")  # a line of output
-# The page shows the failure's text itself. Beside the editor, it has room only for the diagram's rows.
-_DIAGRAM_ONLY = """
-.run-title, .run-finding { display: none !important; }
+# The workspace shows the failure's fields itself, and has no terminal for their command.
+_BESIDE_EDITOR = ".run-expected button, .run-rest { display: none !important; }"
+# Until it fills the window, a failure's viewer has room only for its picture.
+_PREVIEW = """
 body:not(.fills-window) {
-  .run-steps, .run-side, .run-more, .run-inferred { display: none !important; }
-  .run-main, .run-picture { display: block; margin: 0; padding: 0; border: 0; }
-  .run-stage { display: block !important; }
-  .run-view { max-height: 100vh !important; }
-  @media (max-height: 420px) { .run-fields { display: none; } }
+  --viewer-height: 100vh;
+  .run-header, .play-code, .play-fields { display: none !important; }
+  .run-panes, .play.is-run, .play-pictures { height: 100vh; overflow: auto; }
+  .play.is-run .play-view { flex: 1 1 0; height: auto; min-height: 0; }
 }
 """
 _NO_DEBUGGER = (
     "breakpoint() cannot pause in a browser. Use print() instead, or `assert False`: "
-    "a failure's diagram shows each node's attributes at every step"
+    "you can step through a failed run, with the values of every line"
 )
 
 
@@ -71,8 +72,10 @@ class Request(msgspec.Struct):
     part: str = ""
     names: tuple[str, ...] = ()
     seed: str | None = None  # a string, because JavaScript would round a large integer
-    log: bool = False  # whether to send the log of one test and seed, instead of results
-    plan: str = ""  # for the log of a minimized run
+    page: bool = (
+        False  # whether to send the debugger's page of one test and seed, instead of results
+    )
+    plan: str = ""  # for the page of a minimized run
     source: bool = False  # whether to send the source of one test, instead of results
     baselines: Baselines = msgspec.field(default_factory=Baselines)
 
@@ -86,8 +89,8 @@ def run_tests(request_json: str, files: Files, solutions: Path, send: Send) -> N
     request = msgspec.json.decode(request_json, type=Request)
     seed = None if request.seed is None else int(request.seed)
     forbid_debugger()
-    if request.log and seed is not None:
-        _send_log(request, seed, solutions, send)
+    if request.page and seed is not None:
+        _send_page(request, seed, solutions, send)
         return
     if request.source:
         _send_source(request, send)
@@ -109,25 +112,32 @@ def forbid_debugger() -> None:
     builtins.breakpoint = bdb.Bdb.set_trace = forbidden(_NO_DEBUGGER)  # type: ignore[method-assign]
 
 
-def _send_log(request: Request, seed: int, solutions: Path, send: Send) -> None:
-    from autograder.report.diagram_input import Scene
-    from autograder.report.viewer.pages import run_page  # slow to import
+def _send_page(request: Request, seed: int, solutions: Path, send: Send) -> None:
+    from autograder.report.diagram_files import outcome_scene  # slow to import
+    from autograder.report.viewer.pages import figures_page, run_figure
 
     [name] = request.names
     test = suite_of(request.lab, optional=True)[name]
+    plan = parse_plan(request.plan) if request.plan else None
     with closing(Runner(Settings(solutions, GIVEN, "inline", transcripts=True))) as repeater:
         try:
-            if request.plan:
-                outcome = repeater.run_again(
-                    test, seed, FaultReplay(seed, parse_plan(request.plan))
-                )
-            else:
+            if plan is None:
                 outcome = repeater.run_once(test, seed)
+            else:
+                outcome = repeater.run_again(test, seed, FaultReplay(seed, plan))
         except Unsupported:
             send("text", f"With your current code, {NEEDS_PROCESSES}.")
             return
-    scene = Scene(name, seen=outcome.seen, verdict=outcome.verdict, events=outcome.trace.events)
-    send("log", run_page(request.lab, scene, transcripts=outcome.transcripts))
+        outcome = outcome if outcome.is_stuck else with_states(repeater, test, outcome, plan)
+    scene = outcome_scene(f"{name}, seed {seed}{', minimized' if plan else ''}", "", outcome)
+    figure = run_figure(request.lab, scene, transcripts=outcome.transcripts, is_whole=True)
+    send("page", figures_page(name, figure, _BESIDE_EDITOR))
+
+
+def _preview(title: str, figure: str) -> str:
+    from autograder.report.viewer.pages import figures_page  # slow to import
+
+    return figures_page(title, figure, _BESIDE_EDITOR + _PREVIEW)
 
 
 def _send_source(request: Request, send: Send) -> None:
@@ -184,6 +194,9 @@ class _Reporter:
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         from autograder.plugin import suite_session  # pytest must be the first to import its plugin
 
+        pages = failure_pages(session.config)
+        pages.limits_figures = False
+        pages.edit_before = lambda lab, test: self._baselines.last_pass(test.name, self._files)
         judge = suite_session(session.config)
         session.config.add_cleanup(judge.runner.close)  # which the minimizer keeps using
 
@@ -251,8 +264,8 @@ class _Reporter:
             "minimized": bool(verdict.smaller),
             "plan": verdict.plan,
             "output": _printed(output, "\n".join([observed, *self._advice])),
-            "drawn": figure is not None,
-            "diagram": figure and document(verdict.name, figure, _DIAGRAM_ONLY),
+            "recorded": verdict.diverged is not None,
+            "diagram": figure and _preview(verdict.name, figure),
         }
 
     def _describe_edit(self, verdict: TestVerdict) -> Edit | None:

@@ -33,7 +33,7 @@ from autograder.grading.notebook import check_run, live_checks
 from autograder.grading.notebook.display import Failure, ResultsTable, Screen, create_screen
 from autograder.grading.notebook.events import Checks
 from autograder.report.diagram import Diagram, draw
-from autograder.report.diagram_files import figures_in
+from autograder.report.figure_files import figures_in
 from book.figures.page import Figure, assets, text
 from book.figures.runs import PROGRAMS, Run, run
 

@@ -41,7 +41,7 @@ class Outcome:
         variant: The index of the variant that ran last.
         used_fallback: Whether the test's fallback ran.
         states: The nodes' state after each step, if the run was replayed to record it.
-        has_diverged: Whether that replay ran differently, so that `states` is only a notice.
+        has_diverged: Whether that replay ran differently, or None if there was none.
         failure: The rule that a failed run broke, and the node at fault.
         is_stuck: Whether a node looped or blocked without end, which takes seconds to detect.
         findings: The broken requirements of rules that a suite's test does not declare.
@@ -69,7 +69,7 @@ class Outcome:
     variant: int = field(default=0, repr=False, compare=False)
     used_fallback: bool = field(default=False, repr=False, compare=False)
     states: States | None = field(default=None, repr=False, compare=False)
-    has_diverged: bool = field(default=False, repr=False, compare=False)
+    has_diverged: bool | None = field(default=None, repr=False, compare=False)
     failure: Failure | None = field(default=None, repr=False, compare=False)
     is_stuck: bool = field(default=False, repr=False, compare=False)
     findings: tuple[AuditFinding, ...] = field(default=(), repr=False, compare=False)

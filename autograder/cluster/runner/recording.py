@@ -61,7 +61,8 @@ def with_states(
             replace(each, trace=outcome.trace, history=outcome.history)
             for each in again.transcripts
         )
-        return replace(outcome, states=log.states, transcripts=outcome.transcripts or (*printed,))
+        transcripts = outcome.transcripts or (*printed,)
+        return replace(outcome, states=log.states, transcripts=transcripts, has_diverged=False)
     return replace(outcome, states=States(notice=DIFFERS), has_diverged=True)
 
 

@@ -13,13 +13,13 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-import msgspec
 from msgspec.structs import replace
 
 from autograder.base import wording
 from autograder.base.catalog import LABS, REPOSITORY, SUITES, Lab, given_file
 from autograder.course.submissions.students import lab_dependencies
 from autograder.report.render.diagram_data import Drawing
+from autograder.report.viewer.pages import drawing_in
 
 # Paths, email addresses and identifiers with punctuation inside are single tokens.
 _TOKEN = re.compile(r"[/\\~]*\w+(?:(?:[-.@/\\+]+|:[/\\]+)\w+)*|[^\x00-\x7f]")
@@ -27,14 +27,12 @@ _PART = re.compile(r"[^\W_]+")
 # Node IDs, terms and short numbers, but not student numbers.
 _SHORT = re.compile(r"[A-Za-z]|[a-z]?\d{1,4}|\d{1,3}\.\d{1,4}|\d{1,3}(?:-\d{1,3}|/t\d{1,3})")
 _SYMBOLS = frozenset("…→←•·×–µ①②③④⑤⑥⑦⑧⑨⑩⑪⑫⑬⑭⑮⑯⑰⑱⑲⑳")  # noqa: RUF001 (drawn in diagrams)
-_DATA = re.compile(r'<script type="application/json" class="run-data">(.*?)</script>', re.DOTALL)
 
 
 def read_drawing(figure: Path) -> Drawing | None:
-    """Return the data in a figure that `save_figure` wrote, or None if it is missing or unreadable."""
+    """Return the message diagram in a figure that `save_figure` wrote, or None if it is missing or unreadable."""
     try:
-        data = _DATA.search(figure.read_text(encoding="utf-8"))
-        return msgspec.json.decode(data[1], type=Drawing) if data else None
+        return drawing_in(figure.read_text(encoding="utf-8"))
     except (OSError, ValueError):
         return None
 

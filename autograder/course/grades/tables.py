@@ -41,7 +41,7 @@ from autograder.course.submissions.students import Student
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX
 from autograder.grading.course_points import with_cap
 from autograder.grading.provenance import suite_version
-from autograder.report.diagram_files import figures_in
+from autograder.report.figure_files import figures_in
 from autograder.report.page import Pictures, grade_page
 
 CSV_FILE, WORKBOOK = "class.csv", "class.xlsx"

@@ -28,7 +28,7 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.course.submissions.students import Student, collect_with_dependencies
 from autograder.course.submissions.unreadable import describe_unreadable
-from autograder.report.diagram_files import drawings_in, prune_figures
+from autograder.report.figure_files import drawings_in, prune_figures
 
 RESULTS_DIR = ".verdicts"  # in `autograded/`; hidden, so that nbgrader sees no student in it
 _POINTS_FILE = "points.json"  # next to a lab's results

@@ -18,7 +18,7 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.course.submissions.students import Student, collect_submission
 from autograder.course.submissions.unreadable import describe_unreadable
-from autograder.report.diagram_files import prune_figures
+from autograder.report.figure_files import prune_figures
 
 # receives a finished student, and whether the result was cached
 Progress = Callable[[Student, bool], None]

@@ -130,7 +130,7 @@ def grade_submission(
         lab: The lab to grade.
         config: The grading options, such as the time limit and the sandbox level.
         pictures: An empty directory for diagrams of the failures, or None for no diagrams. Read
-            them with `autograder.report.diagram_files`.
+            them with `autograder.report.figure_files`.
     """
     try:
         collected = collect_with_dependencies(submission, lab)
@@ -199,8 +199,11 @@ def _rewrite_diagram_paths(diagram_dir: Path | None, root: Path) -> None:
 
     This also keeps the diagrams identical when the same submission is graded again.
     """
+    from autograder.report.viewer.pages import replace_text  # slow to import
+
     for path in [] if diagram_dir is None else diagram_dir.iterdir():
-        path.write_bytes(_with_display_dir(path.read_bytes(), root))
+        text = replace_text(path.read_text("utf-8", "replace"), str(root), DISPLAY_DIR)
+        path.write_text(text, "utf-8")
 
 
 def _with_display_dir(data: bytes, root: Path) -> bytes:

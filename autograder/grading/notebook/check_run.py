@@ -15,7 +15,7 @@ from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Pl
 from autograder.grading.notebook.file_sync import counted_files, sync_warnings
 from autograder.grading.notebook.kernel import NoTraceback, is_validating
 from autograder.grading.source_warnings import find_notices
-from autograder.report.diagram_files import figures_in
+from autograder.report.figure_files import figures_in
 
 _TIME_LIMIT_ADVICE = """
 They reached nbgrader's time limit, which does not apply to your grade.

@@ -17,7 +17,7 @@ from autograder.grading.notebook.events import Help, StepReport
 from autograder.report.failure_text import split_fields, with_extra
 from autograder.report.page import fold, render_fields, render_problems, render_rules
 from autograder.report.progress import describe_own_layers
-from autograder.report.render.html import document, render_prose
+from autograder.report.render.html import render_prose
 from autograder.report.short_report import advice_lines
 from autograder.report.summary import (
     ONLY_STUBS,
@@ -27,14 +27,16 @@ from autograder.report.summary import (
     problem_lines,
 )
 
-_FRAME_HEIGHT = 620  # of a diagram's frame, in pixels
+_FRAME_HEIGHT = 620  # of the debugger's frame, in pixels
 _COLORS = {  # for light and dark themes
     Verdict.PASS: "light-dark(#1a7a45, #4cc38a)",
     Verdict.FAIL: "light-dark(#b3261e, #ff8a80)",
     Verdict.UNKNOWN: "light-dark(#7a5a00, #e0b040)",
 }
 _CELL_STYLE = "text-align: left; vertical-align: top"
-_DIAGRAM_ONLY = ".run-title, .run-finding { display: none !important; }"
+_WITHOUT_TEXT = (
+    ".run-header, .run-title, .run-finding { display: none !important; }"  # the cell has it
+)
 _STYLE = """<style>
 div.check-results { line-height: 1.35 }
 div.check-results .run-finding { display: grid; grid-template-columns: max-content minmax(0, 1fr);
@@ -232,11 +234,11 @@ def _format_row(verdict: TestVerdict) -> str:
 
 @dataclass(frozen=True)
 class Failure:
-    """A test's failure message (`words`), diagram and printed output. A pass has only the output."""
+    """A test's failure message (`words`), figure and printed output. A pass has only the output."""
 
     name: str
     words: str
-    picture: str | None  # HTML from `autograder.report.diagram_files.figures_in`
+    picture: str | None  # HTML from `autograder.report.figure_files.figures_in`
     output: str = ""
     html: str = ""  # the message, from `render_fields`
 
@@ -244,18 +246,20 @@ class Failure:
         return f"{self.name}\n{self.words or self.output}"
 
     def _repr_html_(self) -> str:
-        """Render the text, and fold the diagram in a frame with only its own scripts and no network."""
+        """Render the text, and fold the debugger in a frame with only its own scripts and no network."""
         html = self.html or f"<pre>{escaped(self.name)}\n{escaped(self.words)}</pre>"
         if self.output:
             printed = f'<pre style="max-height: 24em; overflow: auto">{escaped(self.output)}</pre>'
             html += fold("<b>Printed output</b>", printed, is_open=not self.words)
         if self.picture:
+            from autograder.report.viewer.pages import figures_page  # slow to import
+
             frame = attributes(
-                srcdoc=document(self.name, self.picture, _DIAGRAM_ONLY), sandbox="allow-scripts",
-                title=f"Diagram of {self.name}",
+                srcdoc=figures_page(self.name, self.picture, _WITHOUT_TEXT), sandbox="allow-scripts",
+                title=f"Debugger for {self.name}",
                 style=f"width: 100%; height: {_FRAME_HEIGHT}px; border: 0; resize: vertical;",
             )  # fmt: skip
-            html += fold("<b>Diagram of this run</b>", f"<iframe{frame}></iframe>")
+            html += fold("<b>Step through this run</b>", f"<iframe{frame}></iframe>")
         return _styled(html)
 
 

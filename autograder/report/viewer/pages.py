@@ -26,6 +26,7 @@ from autograder.report.render.diagram_data import (
 )
 from autograder.report.render.html import (
     CSS,
+    JS,
     document,
     render_badge,
     render_finding,
@@ -78,9 +79,10 @@ def run_figure(
     transcripts: Sequence[Transcript] = (),
     finding: str = "",
     edits: Edits | None = None,
+    is_whole: bool = False,
 ) -> str:
-    """Return the viewer as a fragment, for a report with several. It keeps less of a long run."""
-    return _figure(lab, scene, transcripts, finding, edits, is_embedded=True)
+    """Return the viewer as a fragment, for a report. Unless `is_whole`, it keeps less of a long run."""
+    return _figure(lab, scene, transcripts, finding, edits, is_embedded=not is_whole)
 
 
 def _figure(
@@ -100,14 +102,43 @@ def _figure(
         code=code_of(scene, edits, is_embedded),
         violation=violation_of(scene),
     )
-    data = base64.b64encode(gzip.compress(msgspec.json.encode(recording), 6, mtime=0)).decode()
     label = f"The run of {drawing.title}"
     return (
         f"<figure{attributes(class_='run-picture run-viewer', aria_label=label)}>"
         f"{_header(scene, finding, is_embedded)}"
         f'<div class="run-panes"></div><div class="run-static">{render_svg(drawing)}</div>'
-        f'<script type="application/gzip" class="run-recording">{data}</script></figure>'
+        f"{_pack(msgspec.json.encode(recording))}</figure>"
     )
+
+
+def _pack(recording: bytes) -> str:
+    data = base64.b64encode(gzip.compress(recording, 6, mtime=0)).decode()
+    return f'<script type="application/gzip" class="run-recording">{data}</script>'
+
+
+def _unpack(found: re.Match[str]) -> bytes:
+    return zlib.decompressobj(zlib.MAX_WBITS | 16).decompress(base64.b64decode(found[1]), _MAX_JSON)
+
+
+def figures_page(title: str, inside: str, style: str = "") -> str:
+    """Wrap HTML in a page with only the scripts that its figures need, each once.
+
+    The figure of a hidden test or of an earlier release is a message diagram without the viewer.
+    """
+    has_viewer, has_diagram = (bool(each.search(inside)) for each in (_RECORDING, _DRAWING))
+    return document(
+        title, inside, STYLE * has_viewer + style, SCRIPT * has_viewer + JS * has_diagram
+    )
+
+
+def replace_text(figure: str, old: str, new: str) -> str:
+    """Replace a text in a figure, and also in its compressed recording."""
+
+    def repack(found: re.Match[str]) -> str:
+        quoted = (msgspec.json.encode(text)[1:-1] for text in (old, new))
+        return _pack(_unpack(found).replace(next(quoted), next(quoted)))
+
+    return _RECORDING.sub(repack, figure).replace(old, new)
 
 
 def _header(scene: Scene, finding: str, is_embedded: bool) -> str:
@@ -137,9 +168,7 @@ def drawing_in(figure: str) -> Drawing | None:
     """Return the Sequence of a stored figure, also of an earlier release, or None if it is unreadable."""
     try:
         if found := _RECORDING.search(figure):
-            packed = base64.b64decode(found[1])
-            data = zlib.decompressobj(zlib.MAX_WBITS | 16).decompress(packed, _MAX_JSON)
-            return msgspec.json.decode(data, type=_StoredRecording).details.drawing
+            return msgspec.json.decode(_unpack(found), type=_StoredRecording).details.drawing
         found = _DRAWING.search(figure)
         return msgspec.json.decode(found[1], type=Drawing) if found else None
     except (ValueError, msgspec.MsgspecError, zlib.error):

@@ -16,7 +16,7 @@ demos.js       runs a step's demo cells on the reader's code
 files.js       an editor for each file, with the lines that ran before the selected failure
 tests.js       the Tests tab: runs tests and lists them
 problems.js    groups the failed tests, with one line for each problem
-details.js     shows the selected test; log.js shows its log, and source.js its source
+details.js     shows the selected test; debugger.js records its run, and source.js its source
 advice.js      shows advice about the code, even on a pass
 banner.js      announces a finished step or lab
 play.js        the Play tab, which hosts the stage (stage.js) of `autograder.play`

@@ -1,11 +1,11 @@
-// The selected test: what happened, links to the rule, hint and code, the diagram, and the rest folded.
+// The selected test: what happened, links to the rule, hint and code, the debugger, and the rest folded.
 import { diagramFrame } from "../diagram.js";
 import { button, element, link, note } from "../dom.js";
 import { runButton } from "../python.js";
 import { terminalNote } from "../terminal.js";
+import { showDebugger } from "./debugger.js";
 import { goToLine, resolveFile } from "./files.js";
 import { byId, count, lab } from "./lab.js";
-import { showLog } from "./log.js";
 import { ruleLabel } from "./rules.js";
 import { showSource } from "./source.js";
 import { revealHint, revealRule, stepForRule } from "./steps.js";
@@ -17,6 +17,7 @@ const DIFF_LINES = 7; // the rest of a longer diff is folded
 const DIFF_CLASSES = { "+": "added", "-": "removed", " ": "unchanged" };
 const pane = byId("details"), buttons = byId("actions");
 const actionLink = (label, action) => Object.assign(button(label, action), { className: "link" });
+const stepButton = (result) => runButton("Step through", () => showDebugger(result));
 
 export function withLinks(text) {
   const parts = [];
@@ -69,11 +70,12 @@ function leaveFullWindow() {
   for (const box of pane.querySelectorAll(".full-window")) setFullWindow(box, false);
 }
 
-function diagram({ name, diagram: html, minimized, observed }) {
-  const toggle = button("Step through", () => setFullWindow(box, !box.matches(".full-window")));
+// Return a failure's picture, which grows into the whole debugger. If no code was recorded, Python must repeat the run for that.
+function diagram(result) {
+  const { name, diagram: html, minimized, recorded } = result;
+  const toggle = recorded ? button("Step through", () => setFullWindow(box, !box.matches(".full-window"))) : stepButton(result);
   const title = element("h4", "", `${name}${minimized ? ", minimized" : ""}`);
-  const reminder = element("p", "failed", observed.split("\n")[0]); // shown only in the full window
-  const box = element("div", "diagram", element("div", "diagram-bar", title, reminder, toggle), diagramFrame(name, html, { hasEditor: true }));
+  const box = element("div", "diagram", element("div", "diagram-bar", title, toggle), diagramFrame(name, html, { hasEditor: true }));
   return box;
 }
 
@@ -121,8 +123,7 @@ function describeFailure(name, result, step) {
     !functions.length && sentence("At fault", atFault),
     result.edit?.changed && field("Changed", element("p", "", result.edit.changed)),
     result.notice && note(result.notice),
-    result.diagram && !code && !result.state && !result.ranAlone && note("To see the lines that ran, run only this test."),
-    result.diagram ? diagram(result) : result.drawn && note("Repeat the seed to see the diagram again."),
+    result.diagram && diagram(result),
     element("div", "folds", ...causes.filter(isLong).map(([label, text]) => fold(label, block(text))), printed(result), more),
   ];
 }
@@ -153,7 +154,7 @@ export function showDetails(name, result, step, run) {
   const failed = result && result.verdict !== "PASS" && result.attempted !== false;
   if (!lab.terminal.includes(name)) buttons.append(runButton("Run only this test", () => run([name])));
   if (failed) buttons.append(runButton("Repeat seed", () => run([name], result.seed)));
-  if (result && result.verdict !== "UNKNOWN") buttons.append(runButton("Whole log", () => showLog(result)));
+  if (result && result.verdict !== "UNKNOWN" && !(result.diagram && !result.problem?.stub)) buttons.append(stepButton(result));
   buttons.append(runButton("Read the test", () => showSource(name)));
   const parts = (failed ? describeFailure : describeTest)(name, result, step);
   pane.append(element("p", "age", "This result is old: your code or the tests have changed since."), ...parts.filter(Boolean));
@@ -163,10 +164,13 @@ export function showDetails(name, result, step, run) {
 
 addEventListener("keydown", ({ key }) => key === "Escape" && leaveFullWindow());
 
-// A diagram's frame reports a click on a location, and the Escape key.
+// The debugger's frame reports a click on a location, and the Escape key.
 addEventListener("message", ({ source, data }) => {
-  if (source !== pane.querySelector("iframe")?.contentWindow) return;
+  const frame = [...document.querySelectorAll("#details iframe, dialog.debugger iframe")].find((each) => each.contentWindow === source);
+  if (!frame) return;
   const [location] = String(data.location ?? "").matchAll(LOCATION), file = location && resolveFile(location[1]);
-  if (file || data.escape) leaveFullWindow();
+  if (!file && !data.escape) return;
+  frame.closest("dialog")?.close();
+  leaveFullWindow();
   if (file) goToLine(file, Number(location[2]));
 });

@@ -135,7 +135,7 @@ async function runBatch(names, seed, status, verdicts) {
     waiting.delete(result.name);
     running = undefined;
     if (result.edit && hasNewerBaseline(result.name, result.edit.step)) result.edit = null; // this run has finished a nearer step
-    saveResult({ ...result, ranAlone: names.length === 1 }, stampOf(result.name), seed !== null);
+    saveResult(result, stampOf(result.name), seed !== null);
     if (result.verdict === "PASS" && seed === null) baselines.addPass(result.name);
     // Show the first failure as soon as it is known, and then let the reader study it.
     const isFirstFailure = !hasFailure && result.verdict !== "PASS" && (result.attempted || isOptional(step)) && rows.has(result.name);

@@ -19,7 +19,7 @@ from autograder.course.runner.result_store import Record, ResultStore
 from autograder.course.settings.course_toml import CourseSettings, LabSettings
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.submissions.students import Student
-from autograder.report.diagram_files import save_file
+from autograder.report.figure_files import save_file
 from tests.course.classes import LOCK, make_grade, make_lab_verdict, result
 
 FIRST, SECOND = (test.name for test in make_grade().labs[0].tests[:2])

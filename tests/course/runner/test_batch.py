@@ -23,7 +23,7 @@ from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.course.submissions.students import Student, collect_submission, list_students
-from autograder.report.diagram_files import figures_in, save_file
+from autograder.report.figure_files import figures_in, save_file
 from tests.course.classes import CONFIG, LOCK, SUBMISSION, FakeGrader, make_grade, result, submit
 
 NAMES = [test.name for test in make_grade().labs[0].tests]

@@ -30,7 +30,7 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.grading.grade import GradingRequest
 from autograder.grading.tests import list_tests
-from autograder.report.diagram_files import figures_in
+from autograder.report.figure_files import figures_in
 from tests.course.classes import (
     CONFIG,
     LOCK,
