@@ -7,7 +7,7 @@ called it. All text comes from the nodes, so it is untrusted, and is sanitized w
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple, TypeAlias
 
@@ -110,8 +110,9 @@ class Visit:
     call: Call | None = None
     raw: control.Visit = field(default_factory=lambda: _NO_STATEMENT)
     origins: Mapping[int, Origin] = field(default_factory=dict, repr=False)
-    callees: list[Call] = field(default_factory=list, repr=False)
-    sent: list[int] = field(default_factory=list)
+    # Most statements have neither, and two lists for each would slow the garbage collector down.
+    callees: Sequence[Call] = field(default=(), repr=False)
+    sent: Sequence[int] = ()
 
     @property
     def order(self) -> tuple[int, int]:

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import functools
 import os
 from collections import deque
+from collections.abc import Sequence
 from dataclasses import dataclass, field
+from typing import TypeVar
 
 from autograder.base.catalog import given_file, own_files
 from autograder.base.sanitize import line
@@ -16,6 +19,8 @@ from labs.node.hosts.call_recorder import MAX_SOURCE_CHARS, MAX_SOURCE_LINES
 
 MAX_VISITS = 500_000  # in one run
 MAX_SOURCE_FILES = 50
+_MAX_CACHED = 1_000  # functions
+T = TypeVar("T")
 
 
 @dataclass
@@ -35,7 +40,7 @@ class ExecutionLog:
     def __init__(self, states: States) -> None:
         self._states, self._execution = states, states.execution
         self._processes: dict[str, _Process] = {}
-        self._visits = 0
+        self._visits, self._function = 0, functools.lru_cache(_MAX_CACHED)(_function)
 
     def restart(self, node: str) -> None:
         """Forget the numbers that a node has used."""
@@ -80,7 +85,7 @@ class ExecutionLog:
             return
         if event.kind == "send" and event.message and process.senders:
             sender = self._execution.senders[event.message.number] = process.senders.popleft()
-            sender.sent.append(event.message.number)
+            sender.sent = _extended(sender.sent, event.message.number)
         elif event.kind == "told" and process.tellers:
             self._execution.told.append((event.now, process.tellers.popleft()))
         elif event.kind in ("disk", "file") and event.access and process.waiter:
@@ -117,7 +122,7 @@ class ExecutionLog:
         else:
             visit = origins[raw.number] = Visit(index, len(step.visits), call, raw, origins)
             if not call.visits and call.caller:
-                call.caller.callees.append(call)
+                call.caller.callees = _extended(call.caller.callees, call)
             self._note_receiver(visit, origins.get(raw.waker) if call.visits else call.cause)
             call.visits.append(visit)
             step.visits.append(visit)
@@ -126,7 +131,7 @@ class ExecutionLog:
         cause = process.origins[start.number] = process.origins.get(start.cause)
         source = self._execution.files.get(start.file)
         if source and 0 < start.first <= start.last <= len(source.lines):
-            function = Function(start.file, line(start.name, MAX_TEXT), start.first, start.last)
+            function = self._function(start.file, start.name, start.first, start.last)
             call = Call(function, node, start.invocation, cause, start.is_nested)
             process.calls[start.number] = call
 
@@ -134,3 +139,13 @@ class ExecutionLog:
         """Note the handler of a message, or the innermost statement that has waited for a reply."""
         if isinstance(cause, int) and (receivers := self._execution.receivers.get(cause)):
             receivers[-1] = visit
+
+
+def _function(file: str, name: str, first: int, last: int) -> Function:
+    return Function(file, line(name, MAX_TEXT), first, last)
+
+
+def _extended(items: Sequence[T], item: T) -> list[T]:
+    extended = items if isinstance(items, list) else []
+    extended.append(item)
+    return extended

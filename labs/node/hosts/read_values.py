@@ -89,6 +89,8 @@ class ValueReader:
         """Follow an expression's stored attributes, up to any method or property."""
         if (value := scope.get(access.root, MISSING)) is MISSING:
             return None
+        if not access.attributes and form_of(value).shape is SCALAR:  # the most common case
+            return Value(access.root, encodable(brief(value)), origin)
         tree, depth = self.tree, 0
         field = tree.field_of(value)
         if field is not None and not field.is_part:
@@ -96,7 +98,7 @@ class ValueReader:
         for name in access.attributes:
             if (inner := attribute(value, name)) is MISSING:
                 break
-            field = tree.field_of(value) or field
+            field = (tree.field_of(value) if depth else None) or field
             field = field.children.get(name) if field else None
             origin = tree.writers.get((real_id(value), name)) or (field.origin if field else origin)
             value, depth = inner, depth + 1

@@ -164,7 +164,7 @@ class StateRecorder:
         if not self._is_attached:  # no field is known yet, so name each function that may set one
             if writes and code.co_flags & inspect.CO_NEWLOCALS:
                 self._note_run(frame)
-        else:
+        elif self._entry or not self._calls.stack:
             self._note_entry(frame)
         if frame.f_trace is not None and vars(frame.f_trace).get("stretch") == self._calls.stretch:
             return cast(Tracer, frame.f_trace(frame, event, arg))  # a coroutine resumes

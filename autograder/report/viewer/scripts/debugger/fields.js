@@ -26,6 +26,15 @@ function existing({ children }, visit) {
  */
 const flattened = (field, visit) => existing(field, visit).flatMap((each) => (versionAt(each, visit)?.kind === FieldKind.PART ? flattened(each, visit) : [each]));
 
+/**
+ * Rank numbers that change first, and constants last. The rank does not depend on the cursor, so the rows stay in place.
+ * @type {(field: Field) => number}
+ */
+function interest(field) {
+  const values = new Set(field.versions.flatMap(({ text, kind }) => (text === null || kind !== FieldKind.VALUE ? [] : [text])));
+  return values.size < 2 ? 0 : [field, ...field.children.slice(0, 1)].some(History.suits) ? 2 : 1;
+}
+
 export class Fields {
   /** @param {(owner: string) => void} selectOwner */
   constructor(selectOwner) {
@@ -44,7 +53,7 @@ export class Fields {
     this.redraw = () => this.draw(execution, navigation, owner, visit);
     const focused = /** @type {HTMLElement | null} */ (document.activeElement), hadFocus = this.element.contains(focused);
     const node = execution.code.processes[owner], root = execution.owners.get(owner), process = execution.owners.get(node);
-    const values = root ? flattened(root, visit).filter((each) => !isSection(each)) : [];
+    const values = root ? flattened(root, visit).filter((each) => !isSection(each)).sort((a, b) => interest(b) - interest(a)) : [];
     const sections = process ? existing(process, visit).filter(isSection) : [];
     // A Raft runs inside the suite's server, and its author knows `_log` better than `raft._log`.
     const [part, ...otherParts] = new Set(values.map(({ path }) => /^[^.]*\./.exec(path)?.[0] ?? ""));

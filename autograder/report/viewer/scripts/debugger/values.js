@@ -21,15 +21,16 @@ const item = (...children) => make("span", "debug-value", ...children);
 /** @type {(message: Message) => string} */
 const fateOf = ({ loss, ended }) => (loss ? ", which was lost" : ended === null ? ", which never arrived" : "");
 
-/** @type {(value: Value, execution: Execution, navigation: Navigation) => HTMLElement | undefined} */
-function drawValue({ role, name, text, link, old }, execution, navigation) {
+/** @type {(value: Value, visit: Visit, execution: Execution, navigation: Navigation) => HTMLElement | undefined} */
+function drawValue({ role, name, text, link, old }, visit, execution, navigation) {
   const message = execution.linkedMessage(link);
   /** @type {(label: string, title: string, words: string) => HTMLElement | string} */
   const linked = (label, title, words) => (link >= 0 || message ? makeLink(label, title, () => navigation.toOrigin(link, words)) : label);
   switch (role) {
     case Role.READ: {
       const words = `because ${name} ${name.endsWith(")") ? "gave" : "was"} ${shorten(text)}`;
-      return item(linked(name, `Go to where ${name} came from`, words), text ? ` = ${text}` : "");
+      const isShownAbove = execution.visits[link]?.call === visit.call;
+      return item(linked(name, `Go to where ${name} came from`, words), text ? ` = ${isShownAbove ? shorten(text) : text}` : "");
     }
     case Role.BOUND:
       return item(make("b", "", name), ` = ${text}`);
@@ -70,6 +71,6 @@ function describeEnding(visit, source, navigation) {
 /** @type {(visit: Visit, execution: Execution, navigation: Navigation) => (Node | string)[]} */
 export function drawValues(visit, execution, navigation) {
   const source = visit.call?.file.lines[visit.first - 1] ?? "";
-  const values = visit.values.flatMap((value) => drawValue(value, execution, navigation) ?? []);
+  const values = visit.values.flatMap((value) => drawValue(value, visit, execution, navigation) ?? []);
   return [...describeEnding(visit, source, navigation), ...values];
 }
