@@ -17,7 +17,8 @@ from autograder.grading import node_states
 from autograder.grading.notebook import play_process
 from autograder.maelstrom import services, validation
 from autograder.play import moves, replay, run
-from autograder.report.logs import page, rows
+from autograder.report.logs import rows
+from autograder.report.viewer import pages
 from labs.node.hosts import (
     control,
     limits,
@@ -59,8 +60,7 @@ ENFORCED = {
     "Lines that a node prints": output.MAX_LINES,
     "Characters that all nodes": transcript.RUN_LIMIT,
     "Characters of one message": rows.MAX_DETAIL,
-    "Lines on a log's page": page.MAX_ROWS,
-    "Characters on a log's page": page.MAX_CHARACTERS,
+    "Characters in a page's Log": pages.PAGE_LOG,
     "Frames of an exception and its causes": MAX_FRAMES,
     "Different exceptions of background tasks": task_report.MAX_EXCEPTIONS,
     "Characters of each traceback": task_report.MAX_TRACEBACK_CHARS,

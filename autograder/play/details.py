@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.state_log import StateLog
+from autograder.cluster.trace import Event
 from autograder.report.diagram_input import Scene
 from autograder.report.events.lanes import readable_names
+from autograder.report.events.model import DiagramEvent
 from autograder.report.render.diagram_data import build_drawing
 from autograder.report.render.html import render_legend
 from autograder.report.viewer.code import code_of
@@ -13,6 +15,7 @@ from autograder.report.viewer.details import Details, violation_of
 from autograder.report.viewer.recording import Recording
 
 ALL = "*"
+_FOLDED_KINDS = ("ask", "disk", "file")  # a game polls its nodes in order to draw them
 
 
 def state_log_for(subject: str) -> StateLog | None:
@@ -23,7 +26,7 @@ def state_log_for(subject: str) -> StateLog | None:
 
 
 def details_of(recording: Recording, outcome: Outcome, log: StateLog | None) -> Details:
-    """Return the details of a replay. The Sequence folds only the routine messages."""
+    """Return the details of a replay. The Sequence shows every message that is not routine."""
     scene = Scene(
         title=recording.title, seen=outcome.seen, verdict=outcome.verdict, failure=outcome.failure,
         events=outcome.trace.events, operations=[*outcome.history], evidence=outcome.evidence,
@@ -31,7 +34,12 @@ def details_of(recording: Recording, outcome: Outcome, log: StateLog | None) -> 
         states=log.states if log else None,
     )  # fmt: skip
     routine = {flight.message for flight in recording.flights if flight.is_routine}
-    drawing = build_drawing(scene, is_folded=routine.__contains__)
+
+    def is_folded(event: DiagramEvent) -> bool:
+        kind = event.source.kind if isinstance(event.source, Event) else ""
+        return event.message in routine or kind in _FOLDED_KINDS
+
+    drawing = build_drawing(scene, is_folded=is_folded)
     return Details(
         drawing=drawing,
         legend=render_legend(drawing),

@@ -111,7 +111,7 @@ def open_game(page, address: str) -> None:
     page.goto(f"{address}{SITE_DIRECTORY}/lock.json")
     page.evaluate("(stored) => Object.assign(localStorage, stored) && null", stored)
     page.goto(f"{address}workspace-raft.html?play")
-    page.locator(".play-log b", has_text="restart").wait_for()
+    page.locator(".play-title", has_text="restart").wait_for()
 
 
 def time_move(page) -> dict[str, float]:
@@ -119,7 +119,7 @@ def time_move(page) -> dict[str, float]:
     before = cpu_seconds_by_thread()
     elapsed = page.get_by_role("button", name="Submit n3").evaluate(TIME_CLICK)
     after = cpu_seconds_by_thread()
-    assert "submit" in page.locator(".play-log b").inner_text()
+    assert "submit" in page.locator(".play-title").inner_text()
     used = sum(after[each] - before.get(each, 0) for each in after if each[1] == "DedicatedWorker")
     return {"elapsed time": elapsed, "CPU time of Python's thread": used}
 

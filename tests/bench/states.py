@@ -16,9 +16,8 @@ from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.settings import Settings
 from autograder.cluster.runner.variants import Test
-from autograder.report.diagram import Scene, draw
-from autograder.report.logs.page import log_page
-from autograder.report.logs.text import build_log
+from autograder.report.diagram_input import Scene
+from autograder.report.viewer.pages import run_page
 from autograder.suites.raft.harness.group import start
 from autograder.testing import suite_of
 from tests.bench.harness import first_core
@@ -39,8 +38,8 @@ def measure(quick: bool) -> list[Row]:
     """Compare a recorded replay with a plain run of the reference solutions."""
     rounds, shards = 1 if quick else 3, suite_of("shards")["test_shard_travels_back_and_forth"]
     return [
-        *_rows("30 s of Raft", thirty_seconds_of_raft, rounds, has_target=True),
-        *_rows("a shards test", shards, rounds, has_target=False),
+        *_rows("raft", "30 s of Raft", thirty_seconds_of_raft, rounds, has_target=True),
+        *_rows("shards", "a shards test", shards, rounds, has_target=False),
     ]
 
 
@@ -50,7 +49,7 @@ def _cpu_seconds() -> float:
     return sum(sum(each.cpu_times()[:4]) for each in (own, *own.children(recursive=True)))
 
 
-def _rows(name: str, test: Test, rounds: int, has_target: bool) -> Iterator[Row]:
+def _rows(lab: str, name: str, test: Test, rounds: int, has_target: bool) -> Iterator[Row]:
     settings = Settings(REPOSITORY / "solutions", GIVEN, transcripts=True)
     with closing(Runner(settings, first_core())) as runner:
         outcome = with_states(runner, test, runner.run_once(test, 1))
@@ -69,10 +68,9 @@ def _rows(name: str, test: Test, rounds: int, has_target: bool) -> Iterator[Row]
             lambda: cost(lambda: with_states(runner, test, outcome)),
             lambda: cost(lambda: runner.run_once(test, 1)),
         )
-    time_target, size_target = (at_most(3), at_most(5)) if has_target else (None, None)
+    time_target = at_most(3) if has_target else None
     note = f"{len(outcome.states.steps):,} steps"
     yield Row(f"recording {name}, CPU time", ratio(recorded, plain), "x", time_target, note)
-    scene = Scene(name, events=outcome.trace.events, states=outcome.states)
-    pages = {"diagram": draw(scene).page(), "log": log_page(build_log(name, "", outcome), "")}
-    for kind, page in pages.items():
-        yield Row(f"{kind} page of {name}", len(page.encode()) / 1e6, "MB", size_target)
+    scene = Scene(name, verdict=outcome.verdict, events=outcome.trace.events, states=outcome.states)
+    page = run_page(lab, scene, transcripts=outcome.transcripts)
+    yield Row(f"page of {name}", len(page.encode()) / 1e6, "MB", at_most(3))

@@ -213,19 +213,23 @@ def test_stub_is_named_without_a_traceback(lab):
     assert stop.headline.startswith("Not written yet: ")
 
 
-def test_node_has_its_own_fields_and_timers_over_time():
-    moves = [WAIT, ("crash", "n1"), WAIT]
-    state = answer(Question("raft", moves, wants="fields", subject="n1"), SOLUTIONS)
-    assert [text for _, text in dict(state.fields)["_log.current_term"]] == ["0", "1", None]
-    [timer] = (versions for name, versions in state.timers if "election" in name)
-    assert all(0.2e6 < due - since < 1e6 for since, due in timer[:-1])
-    assert timer[-1] == (play("raft", moves).marks[1].begin, None)
+def details(lab, moves, subject):
+    return answer(Question(lab, moves, wants="details", subject=subject), SOLUTIONS)
 
 
-def test_client_has_the_fields_of_its_clerk():
-    state = answer(Question("kv", [PUT], wants="fields", subject="p1"), SOLUTIONS)
-    assert "'n1'" in [versions[-1][1] for _, versions in state.fields]
-    assert state.timers
+def test_details_have_only_the_state_that_was_asked_for():
+    assert play("raft", [WAIT]).details is None
+    assert details("raft", [WAIT], "").code is None
+    one, every = (msgspec.json.encode(details("raft", [WAIT], each).code) for each in ("n3", "*"))
+    assert b"LEADER" in one
+    assert b"def " not in one
+    assert b"def " in every
+
+
+def test_sequence_of_a_game_folds_only_routine_messages():
+    drawing = details("raft", [WAIT], "").drawing
+    shown = {drawing.rows[row].message for row in drawing.open} - {-1}
+    assert shown == {each.message for each in play("raft", [WAIT]).flights if not each.is_routine}
 
 
 @pytest.mark.parametrize(

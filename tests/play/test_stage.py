@@ -1,5 +1,6 @@
 """The stage in a browser, behind the smallest possible host, and the file that Share writes."""
 
+import re
 import subprocess
 import sys
 from contextlib import contextmanager
@@ -108,10 +109,10 @@ def test_next_event_narrates_an_election_and_skips_heartbeats(stage, address):
     stage.press(*["Next event"] * 3)
     assert stage.seconds < 1
     assert "Nothing new happens" in stage.text("notice")
-    stage.page.locator(".play-log summary").click()
-    stage.press("+1 s")
-    assert "n3 → n1 RequestVote" in stage.text("lines")
-    assert "heartbeats, polls or repeats" in stage.text("lines")
+    stage.press("+1 s", "Log")
+    assert "n3 send to n1: RequestVote" in stage.text("view")
+    shown, total = map(int, re.findall(r"\d+", stage.page.locator(".log-status").inner_text()))
+    assert shown < total / 2, "a filter hides the heartbeats"
 
 
 def test_rewinding_needs_no_python_and_a_move_continues_from_there(stage, address):
@@ -228,7 +229,7 @@ def test_fields_get_every_key(stage, address, lab, actor, count):
     assert len(fields) == count
     for field in fields:
         assert_gets_every_key(field)
-        assert stage.text("inspector"), "Escape must not close the node that has the field"
+        assert stage.text("fields"), "Escape must not close the node that has the field"
     assert (stage.seconds, stage.moves, stage.text("run")) == (moment, [], "Run")
 
 
@@ -282,18 +283,43 @@ def test_message_can_be_held_released_and_dropped(stage, address):
     assert [move[0] for move in stage.moves] == ["hold_message", "drop_message", "release_message"]
 
 
-def test_selected_node_shows_its_fields_and_timer_at_any_moment(stage, address):
+def test_selected_node_shows_its_fields_at_any_moment(stage, address):
     stage.open(address).press("+1 s")
     stage.page.locator(".play-disc", has_text="n3").click()
-    stage.page.locator(".play-values > div").first.wait_for()
-    assert "_roleLEADER" in stage.text("values")
+    stage.page.locator(".play-fields").get_by_text("LEADER").wait_for()
     asked = stage.questions
     stage.type("Home")
-    assert "_roleFOLLOWER" in stage.text("values")
-    assert stage.text("timers").startswith("next timer in 46")
+    assert "FOLLOWER" in stage.text("fields")
     assert stage.questions == asked
     stage.type("Escape")
-    assert stage.text("inspector") == ""
+    assert stage.text("fields") == ""
+
+
+def test_moves_ask_for_no_details(stage, address):
+    stage.open(address).press("+1 s", "Crash n1", "Log", "+1 s", "Stage", "Submit n3")
+    stage.page.wait_for_timeout(600)
+    assert set(stage.page.evaluate("questions.map(({ wants }) => wants)")) == {"recording"}
+
+
+def test_sequence_and_log_do_not_reveal_the_future(stage, address):
+    stage.open(address).press("Next event", "Sequence")
+    stage.page.locator(".run-sequence").wait_for()
+    for view in ("Sequence", "Log"):
+        stage.press(view)
+        assert "AppendEntries" not in stage.text("view")
+    stage.press("+1 s")
+    for view in ("Sequence", "Log"):
+        stage.press(view)
+        assert "AppendEntries" in stage.text("view")
+
+
+def test_field_opens_the_code_that_changed_it(stage, address):
+    stage.open(address).press("+1 s")
+    stage.page.locator(".play-disc", has_text="n3").click()
+    stage.page.locator(".play-fields").get_by_role("button", name="_role").click()
+    stage.page.locator(".play-code").get_by_text("n3 in ").wait_for()
+    assert "_role FOLLOWER" not in stage.text("fields")
+    assert stage.seconds < 0.6, "the moment of the election"
 
 
 def test_running_game_records_ahead_of_itself(stage, address):
@@ -314,7 +340,9 @@ def test_typed_text_stays_text_and_enter_submits(stage, address):
     stage.open(address, "kv").page.get_by_label("c1 value").fill("<img src=x> $x$")
     stage.type("ArrowLeft", "Enter")
     stage.press("+1 s")
-    stage.page.locator(".play-log summary").click()
+    stage.press("Log")
+    assert "<img src=x> $x$" in stage.text("view")
+    stage.press("Stage")
     assert stage.moves == [["put", "c1", "x", "<img src=x> $x$"]]
     assert stage.page.locator("img").count() == 0
     stage.page.get_by_label("c1 version").fill("one")
@@ -332,7 +360,10 @@ def test_failure_appears_only_when_time_reaches_it(stage, tmp_path):
         assert "kv/clerk.py" in stage.text("failure")
         assert "faults" not in stage.text("failure dt").split(), "a cut list would mislead"
         assert stage.button("Get c2").get_attribute("aria-disabled") == "true"
-        stage.type("ArrowLeft", "ArrowLeft")
+        stage.press("Code")
+        stage.page.locator(".play-code").get_by_role("button", name="clerk.py").wait_for()
+        stage.press("Code")
+        stage.type("End", "ArrowLeft", "ArrowLeft")
         assert stage.text("failure") == ""
         assert stage.button("Get c2").get_attribute("aria-disabled") == "false"
 
@@ -398,3 +429,4 @@ def test_shared_file_plays_offline_and_keeps_text_as_text(browser, tmp_path):
         assert "</script" in shared.text("row")
         assert watched.page.evaluate("ran") == []
         assert watched.page.get_by_role("textbox").count() == 0
+        assert shared.text("views button") == "Stage Log", "the other parts would quote the code"

@@ -17,6 +17,7 @@ from autograder.base.verdict import Grade, LabVerdict, TestVerdict, Verdict
 from autograder.report import terminal
 from autograder.report.diagram import draw
 from autograder.report.page import grade_page
+from autograder.report.viewer.pages import ASSETS, run_figure, run_page
 from tests.report.conftest import Reader
 from tests.report.scenes import ATTACKS, hostile
 
@@ -67,7 +68,12 @@ def test_an_attack_adds_no_element_and_no_attribute(attack: str) -> None:
 
 def forms(text: str) -> list[str]:
     picture = draw(hostile(text))
-    return [picture.page(), picture._repr_html_(), report(text, with_picture=False)]
+    return [
+        picture.page(),
+        picture._repr_html_(),
+        run_page("kv", hostile(text)),
+        report(text, with_picture=False),
+    ]
 
 
 @pytest.mark.parametrize("attack", ATTACKS)
@@ -81,7 +87,12 @@ def test_svg_with_hostile_text_is_well_formed(attack: str) -> None:
 @pytest.mark.parametrize("attack", ATTACKS)
 def test_unsafe_characters_are_removed(attack: str) -> None:
     picture = draw(hostile(attack))
-    for made in (picture.svg(), picture.page(), report(attack, with_picture=True)):
+    for made in (
+        picture.svg(),
+        picture.page(),
+        run_page("kv", hostile(attack)),
+        report(attack, with_picture=True),
+    ):
         assert not UNSAFE_CHARACTER.search(made)
         assert "\x1b" not in made
         made.encode()  # raises on a lone surrogate
@@ -166,6 +177,22 @@ def test_no_attack_runs(reader: Reader, attack: str) -> None:
         assert watched.page.evaluate(EXPLORE) == []
         assert watched.page.locator("img, iframe, script:not(.run-data)").count() == 1
         assert not UNSAFE_CHARACTER.search(watched.page.locator("body").inner_text())
+
+
+@pytest.mark.parametrize("attack", ATTACKS)
+def test_no_attack_runs_in_the_viewer(reader: Reader, attack: str) -> None:
+    bare = f"<!doctype html><meta charset=utf-8>{run_figure('kv', hostile(attack))}{ASSETS}"
+    with reader.opens(bare) as watched:
+        page = watched.page
+        for view in ("Stage", "Sequence", "Log"):
+            page.get_by_role("button", name=view, exact=True).click()
+            page.get_by_role("slider").press("Home")
+            page.get_by_label("Next event").evaluate(
+                "(next) => { for (let n = 0; n < 30; n++) next.click(); }"
+            )
+            assert page.locator("img, iframe, script:not(.run-recording)").count() == 1
+            assert not UNSAFE_CHARACTER.search(page.locator("body").inner_text())
+        assert page.evaluate("window.ran") == []
 
 
 def test_no_attack_runs_in_the_report_of_a_grade(reader: Reader) -> None:

@@ -1,6 +1,8 @@
-"""The log of a run, as text and as a page in a real browser."""
+"""The log of a run, as text and as the viewer's table."""
 
 from __future__ import annotations
+
+from itertools import accumulate
 
 import msgspec
 import pytest
@@ -9,25 +11,17 @@ from autograder.base.verdict import Verdict
 from autograder.checkers.history import History
 from autograder.cluster.trace import Message, Trace
 from autograder.cluster.transcript import RUN_LIMIT, Transcript
-from autograder.report.logs import page
-from autograder.report.logs.page import log_page
 from autograder.report.logs.rows import Row, all_rows
+from autograder.report.logs.table import log_table
 from autograder.report.logs.text import Log, log_lines
 from labs.node.hosts import limits
 from labs.node.hosts.control import Note
-from tests.keyboard import assert_gets_every_key
-from tests.report.conftest import Reader
 
 HOSTILE = "</script><img src=x onerror=hacked(1)>"
 
 
 def log_of(rows: list[Row]) -> Log:
     return Log("test_put, seed 7", "pytest labs/kv", Verdict.FAIL, HOSTILE, rows)
-
-
-def long_log(lines: int) -> Log:
-    kinds = ("print", "send")
-    return log_of([Row(n, f"n{n % 5 + 1}", kinds[n % 2], f"line {n};") for n in range(lines)])
 
 
 def test_text_interleaves_output_messages_operations_and_faults() -> None:
@@ -61,60 +55,12 @@ def test_a_run_that_prints_too_much_returns_to_the_usual_limit() -> None:
     assert transcript.output_limit() == limits.OUTPUT
 
 
-def test_a_page_over_the_limit_omits_the_middle(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(page, "MAX_ROWS", 10)
-    assert "omitted." not in log_page(long_log(10), "run.log")
-    html = log_page(long_log(30), "run.log")
-    assert "20 lines in the middle of the run are omitted. run.log has all of them." in html
-    assert [n for n in range(30) if f"line {n};" in html] == [*range(5), *range(25, 30)]
-
-
-def test_the_search_field_gets_every_key(reader: Reader) -> None:
-    with reader.opens(log_page(long_log(10), "run.log")) as watched:
-        assert_gets_every_key(watched.page.get_by_label("Search the log"), keeps_escape=False)
-
-
-def test_a_long_page_is_searched_and_filtered_by_keyboard(reader: Reader) -> None:
-    with reader.opens(log_page(long_log(100_000), "run.log")) as watched:
-        tab = watched.page
-        status, detail = tab.locator("#log-status"), tab.locator("#log-detail")
-        assert tab.locator("#log-head b").all_inner_texts() == [
-            "seconds",
-            "n1",
-            "n2",
-            "n3",
-            "n4",
-            "n5",
-        ]
-        watched.press("/")
-        tab.keyboard.type("LINE 7777")
-        watched.press("Enter")
-        assert status.inner_text() == "Showing 100,000 of 100,000 lines. Match 1 of 11."
-        watched.press("Escape")
-        watched.press("N")
-        assert detail.inner_text() == "0.077779 s  n5 send line 77779;"
-        watched.press("End")
-        assert tab.locator("[aria-selected=true]").inner_text().endswith("line 99999;")
-        assert tab.locator(".log-row").count() < 100
-        for name in ("messages", "n1"):
-            tab.get_by_label(name, exact=True).press("Space")
-        assert status.inner_text() == "Showing 40,000 of 100,000 lines. 4 matches."
-        tab.get_by_label("only matches").press("Space")
-        assert tab.locator(".log-row mark").count() == 4
-        tab.get_by_label("Search the log").fill("(")
-        tab.get_by_label("regular expression").press("Space")
-        assert status.inner_text().endswith("The regular expression is invalid.")
-
-
-@pytest.mark.parametrize("scheme", ["light", "dark"])
-def test_a_page_is_accessible_and_shows_markup_as_text(reader: Reader, scheme: str) -> None:
-    from axe_playwright_python.sync_playwright import Axe
-
-    kinds = ("print", "error", "send", "drop", "call", "fault", "crash", "verdict")
-    html = log_page(log_of([Row(0, HOSTILE, kind, HOSTILE) for kind in kinds]), HOSTILE)
-    with reader.opens(html, color_scheme=scheme) as watched:
-        watched.page.get_by_label("Search the log").fill("<img")
-        watched.page.get_by_role("button", name="Next").click()
-        assert watched.page.locator("#log-detail").inner_text().endswith(HOSTILE)
-        assert watched.page.evaluate("[window.ran, document.images.length]") == [[], 0]
-        assert Axe().run(watched.page).response["violations"] == []
+@pytest.mark.parametrize(
+    ("moment", "kept"), [(0, range(8)), (15, range(10, 18)), (29, range(22, 30))]
+)
+def test_a_table_over_the_limit_keeps_the_rows_around_the_moment(moment: int, kept: range) -> None:
+    rows = [Row(n, "n1", "print", f"{n:60}") for n in range(30)]
+    assert log_table(rows, moment, 3_000).notice == ""
+    table = log_table(rows, moment, 800)
+    assert [*map(int, table.text)] == [*accumulate(table.delay)] == [*kept]
+    assert table.notice.startswith("22 more ")

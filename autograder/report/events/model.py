@@ -62,6 +62,12 @@ class DiagramEvent:
         """The text followed by the note."""
         return line(f"{self.text}, {self.note}" if self.note else self.text, MAX_LABEL)
 
+    @property
+    def message(self) -> int:
+        """The number of the event's message in the trace, or -1."""
+        source = (self.merged or self).source
+        return source.number if isinstance(source, Message) else -1
+
     def has(self, *looks: str) -> bool:
         """Return whether the event has all the given CSS classes."""
         return all(look in self.look for look in looks)

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterator, Sequence
 import msgspec
 
 from autograder.base.sanitize import line
-from autograder.cluster.trace import Message
 from autograder.report.diagram_input import Scene
 from autograder.report.events.folding import fold_label
 from autograder.report.events.lanes import SHARED_LANE, Lane, assign_lanes
@@ -75,19 +74,19 @@ class Drawing(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 def build_drawing(
-    scene: Scene, limit: int = MAX_EVENTS, is_folded: Callable[[int], bool] | None = None
+    scene: Scene, limit: int = MAX_EVENTS, is_folded: Callable[[DiagramEvent], bool] | None = None
 ) -> Drawing:
     """Build the drawing of a scene with at most `limit` rows.
 
     By default, the folds hide all but the events that explain a failure. With `is_folded`, they hide the
-    messages whose numbers it accepts.
+    events that it accepts.
     """
     timeline = timeline_for(scene)
     events = timeline.events
     if is_folded is None:
         selected = timeline.first_view()
     else:
-        selected = [n for n, event in enumerate(events) if not is_folded(_message_of(event))]
+        selected = [n for n, event in enumerate(events) if not is_folded(event)]
     focus = [event.src for event in events[-1:] if event.has("found") and event.src]
     lanes = assign_lanes(timeline.scene, [*focus, *_participants(events, selected)])
     lane_indexes = {id: index for index, id in enumerate(lanes)}
@@ -143,15 +142,10 @@ def _build_rows(
             event.key,
             event.name,
             changes[row],
-            _message_of(event),
+            event.message,
         )
         for row, event in enumerate(events)
     ]
-
-
-def _message_of(event: DiagramEvent) -> int:
-    source = (event.merged or event).source
-    return source.number if isinstance(source, Message) else -1
 
 
 def _departure_row(row: int, event: DiagramEvent, times: Sequence[int]) -> int:

@@ -1,4 +1,4 @@
-"""The static diagram: an SVG without scripts. `svg.js` draws the same, and a test compares them."""
+"""The static diagram: an SVG without scripts. `shapes.js` draws the same, and a test compares them."""
 
 from __future__ import annotations
 

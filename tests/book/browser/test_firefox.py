@@ -1,4 +1,4 @@
-"""The first lab and a shared game in Firefox, which Playwright can drive only in a build of its own."""
+"""The first lab, a shared game and the viewer in Firefox, which Playwright drives only in its own build."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from autograder.play.replay import Question, answer, game_of
 from tests.book.session import PYTHON_TIMEOUT
 from tests.book.workspace import ECHO, UNIQUE_IDS
 from tests.mutants.mutants import SOLUTIONS
+from tests.report.viewer.runs import failing_page
 
 # marionette_driver imports telnetlib, and leaves a socket open each time that it polls for Firefox.
 pytestmark = pytest.mark.filterwarnings("ignore:.telnetlib. is dep", "ignore::ResourceWarning")
@@ -83,3 +84,14 @@ def test_shared_game_plays_from_a_file(firefox, tmp_path):
     firefox.find_element("xpath", "//*[contains(@class, 'play-said') and contains(., 'term 1')]")
     firefox.find_element(CSS, "input[type=range]").send_keys(Keys.END)
     assert len(firefox.find_elements(CSS, ".play-chip.is-done")) == 6, "two commands on each server"
+
+
+@pytest.mark.nightly
+def test_viewer_opens_from_a_file(firefox, tmp_path):
+    (file := tmp_path / "run.html").write_text(failing_page(tmp_path), "utf-8")
+    firefox.navigate(file.as_uri())
+    assert "clerk.py" in firefox.find_element(CSS, ".run-viewer[data-live] .play-code").text
+    for view, selected in {"Sequence": ".row.selected", "Log": "[aria-selected=true]"}.items():
+        firefox.find_element("xpath", f"//button[. = '{view}']").click()
+        firefox.find_element(CSS, "[aria-label='Previous event']").click()
+        assert firefox.find_element(CSS, f".play-view {selected}").is_displayed()

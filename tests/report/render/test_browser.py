@@ -1,8 +1,7 @@
-"""Interactive diagrams in a real browser."""
+"""The Sequence alone, as in the book and for a history, in a real browser."""
 
 from __future__ import annotations
 
-import itertools
 import re
 from collections.abc import Callable
 from dataclasses import replace
@@ -86,8 +85,7 @@ def counter(watched: Watched) -> str:
 
 
 def cursor(watched: Watched) -> int:
-    row: int = watched.page.evaluate("document.querySelector('figure').diagram.cursor")
-    return row
+    return int(counter(watched).split()[1]) - 1
 
 
 def is_selection_in_view(watched: Watched) -> bool:
@@ -103,7 +101,7 @@ def test_only_step_buttons_are_visible_initially(reader: Reader) -> None:
         assert buttons.all_inner_texts() == ["Start", "◂ Back", "Forward ▸"]
         assert watched.page.locator(".run-detail").is_hidden(), "no empty box"
         watched.page.locator(".run-more summary").click()
-        assert buttons.count() > 4
+        assert buttons.last.inner_text() == "Show all"
 
 
 def test_forward_and_back_step_through_the_rows(reader: Reader) -> None:
@@ -190,22 +188,6 @@ def test_failure_that_was_noticed_late_opens_at_its_moment(reader: Reader) -> No
         assert is_selection_in_view(watched)
 
 
-def test_a_long_message_leaves_the_failure_on_a_phones_first_screen(reader: Reader) -> None:
-    failure = Failure(Kind.SAFETY, faults=("a long partition separates the servers, " * 4,) * 3)
-    scene = replace(SCENES["figure_8"](), failure=failure, command="pytest labs/raft")
-    with reader.opens(draw(scene).page(), 1280) as watched:
-        page = watched.page
-        expander = page.get_by_role("button", name="Show the whole message")
-        assert not expander.is_visible()
-        page.set_viewport_size({"width": 390, "height": 664})
-        watched.settle()
-        watched.settle()
-        box = page.locator(f"{LIVE} .found").bounding_box()
-        assert box["y"] + box["height"] <= 664
-        expander.click()
-        assert page.locator(".run-finding").evaluate("(e) => e.scrollHeight === e.clientHeight")
-
-
 def test_short_diagram_does_not_scroll(reader: Reader) -> None:
     with reader.opens(draw(scenes.duplicate_append()).page(), 700) as watched:
         watched.press("ArrowLeft")
@@ -214,22 +196,12 @@ def test_short_diagram_does_not_scroll(reader: Reader) -> None:
         )
 
 
-# Fills the boxes and the inspector with content whose height changes at each step.
-FILL = """() => addEventListener("run-select", ({ target }) => {
-  const lines = "line\\n".repeat(1 + target.diagram.cursor % 4);
-  for (const each of target.querySelectorAll(".run-fields, .run-state")) each.innerText = lines;
-  target.querySelector(".run-ran").textContent = lines.repeat(20);
-  window.selections = (window.selections ?? 0) + 1;
-})"""
-
-
 @pytest.mark.parametrize("width", [1280, 390])
 def test_step_buttons_stay_under_the_mouse(reader: Reader, width: int) -> None:
     figure = draw(SCENES["figure_8"]()).html()
     html = f'<!doctype html><meta charset=utf-8><p style="height: 50vh"></p>{figure}'
     with reader.opens(html, width) as watched:
         page = watched.page
-        page.evaluate(FILL)
         for name, direction in (("Step back", -1), ("Step forward", 1)):
             page.evaluate("scrollTo(0, document.body.scrollHeight)")
             button = page.get_by_role("button", name=name)
@@ -277,52 +249,11 @@ def test_stepping_into_a_fold_reveals_one_event(reader: Reader) -> None:
         assert watched.page.locator(f"{LIVE} .row.selected").get_attribute("data-row") == "3"
 
 
-def test_other_scripts_can_select_rows_and_show_state(reader: Reader) -> None:
-    with reader.opens(draw(scenes.stale_read()).page(), 1280) as watched:
-        page = watched.page
-        assert page.locator(".run-state").is_hidden()
-        watched.show_all()
-        page.get_by_role("combobox", name="key").select_option("y")
-        page.evaluate(FILL)
-        page.evaluate("document.querySelector('figure').diagram.selectRow(0)")
-        watched.settle()
-        assert page.get_by_role("combobox", name="key").input_value() == ""
-        assert (cursor(watched), is_selection_in_view(watched)) == (0, True)
-        page.evaluate("window.selections = 0; window.box = document.querySelector('.run-box')")
-        page.locator(f"{LIVE} .row").nth(1).click()
-        assert page.evaluate("[selections, box.isConnected]") == [1, True]
-        for width, is_beside in ((1280, True), (700, False)):
-            page.set_viewport_size({"width": width, "height": 800})
-            watched.settle()
-            state, view = (
-                page.locator(each).bounding_box() for each in (".run-state", ".run-view")
-            )
-            assert state
-            assert view
-            assert (state["x"] >= view["x"] + view["width"]) == is_beside
-
-
 def test_click_shows_message_body(reader: Reader) -> None:
     with reader.opens(draw(scenes.stale_read()).page(), 390, has_touch=True) as watched:
         watched.page.locator(f"{LIVE} .evidence.reply").first.tap()
         assert "c1: ① get → b, version 2" in watched.detail
         assert '"version": 2' in watched.detail
-
-
-def test_true_scale_spaces_rows_by_time(reader: Reader) -> None:
-    with reader.opens(draw(scenes.duplicate_append()).page()) as watched:
-        watched.page.locator(".run-more summary").click()
-        watched.page.get_by_role("button", name="Space by time").click()
-        watched.settle()
-        places = watched.page.locator(f"{LIVE} .row path.hit").evaluate_all(
-            "(all) => all.map((each) => each.getBBox().y)"
-        )
-        gaps = [below - above for above, below in itertools.pairwise(places)]
-        assert max(gaps) > 200, "nothing happens for a tenth of a second"
-        assert min(gaps) < 5
-        height = watched.page.locator(LIVE).get_attribute("height")
-        watched.page.get_by_role("button", name="Zoom in").click()
-        assert float(watched.page.locator(LIVE).get_attribute("height") or 0) > float(height or 0)
 
 
 def test_filters_get_their_keys(reader: Reader) -> None:

@@ -50,8 +50,8 @@ export class CodePanel {
     setAttributes(this.opener, { "aria-expanded": this.isOpen }).hidden = !shown.opener;
     setText(this.codeNotice, notices.code);
     setText(this.fieldsNotice, notices.fields);
-    this.debugger.element.hidden = Boolean(notices.code);
-    this.debugger.fields.hidden = Boolean(notices.fields);
+    this.debugger.element.hidden = !this.code || Boolean(notices.code);
+    this.debugger.fields.hidden = !this.code || Boolean(notices.fields);
   }
 
   /**

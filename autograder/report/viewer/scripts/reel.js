@@ -4,6 +4,7 @@ import { countUntil } from "./html.js";
 
 const TOGETHER = 0.3; // latencies within which sentences and messages are one event
 const USUAL = 2; // latencies; `flightsAt` finds shorter flights by the time at which they were sent
+const STEP = 100; // microseconds that a node's step rarely exceeds
 const FLIGHT_SECONDS = 1.1; // that a labeled message travels at the automatic speed
 const SECONDS_PER_WORD = 0.2;
 
@@ -77,8 +78,10 @@ export class Reel {
   eventBeside({ time, message = -1 }, direction) {
     /** @type {(limit: number) => number} */
     const until = (limit) => countUntil(this.events, limit, (event) => event.time);
-    const first = until(time - 1), own = this.events.slice(first, until(time)).findIndex((event) => event.message === message);
-    return this.events[own >= 0 ? first + own + direction : direction > 0 ? until(time) : first - 1];
+    // The debugger's cursor is at the end of a step, a little after the arrival of its message.
+    const first = until(time - 1), from = message < 0 ? first : until(time - STEP);
+    const own = this.events.slice(from, until(time)).findLastIndex((event) => (event.message ?? -1) === message);
+    return this.events[own >= 0 ? from + own + direction : direction > 0 ? until(time) : first - 1];
   }
 
   // A message is slowed down for its own flight, and a sentence for one latency. A rate is in microseconds per real millisecond.

@@ -2,7 +2,7 @@
 /** @import { Selection } from "./scene.js" */
 /** @import { Cursor, Details, Flight, Move, OpenLine, Recording } from "./types.js" */
 import { CodePanel } from "./code_panel.js";
-import { formatTime, make, makeButton, setAttributes, setEnabled, setText } from "./html.js";
+import { countUntil, formatTime, make, makeButton, setAttributes, setEnabled, setText } from "./html.js";
 import { MessageBar } from "./message_bar.js";
 import { Playhead, SPEEDS } from "./playhead.js";
 import { Reel, cursorAtEnd } from "./reel.js";
@@ -67,7 +67,8 @@ export class Screen {
     this.report = make("div", "play-failure");
     /** @type {string | undefined} */
     this.reported = undefined;
-    const heading = make("div", "play-views", this.tabs.element, this.code.opener);
+    this.title = make("span", "play-title");
+    const heading = make("div", "play-views", this.tabs.element, this.title, this.code.opener);
     this.pictures = make("div", "play-pictures", heading, this.night, this.views.element, this.messageBar.element, this.code.fields, this.report);
     this.element = make("div", "play tex2jax_ignore mathjax_ignore", this.pictures, this.code.element);
     // JupyterLab would take the keys.
@@ -97,7 +98,6 @@ export class Screen {
     this.element.classList.add("is-run");
     this.next.textContent = "▸";
     this.second.hidden = true;
-    this.tabs.element.after(make("span", "play-title", recording.details?.drawing.title ?? ""));
     this.details = recording.details ?? "";
     this.show(recording, false, recording.details?.violation?.time ?? recording.end, recording.end);
     this.goToViolation();
@@ -266,6 +266,8 @@ export class Screen {
       const selection = this.isRun && this.selection.time !== time ? { ...this.selection, message: -1 } : this.selection;
       if (!this.scene.element.hidden) this.scene.draw(reel, time, rate, selection, mode, opening);
       this.timeline.draw(reel, time, horizon, this.isLive);
+      const made = countUntil(reel.marks, time, (mark) => mark.begin);
+      setText(this.title, reel.recording.details?.drawing.title ?? (made ? `Move ${made}: ${reel.marks[made - 1].text}` : "No move yet"));
       this.drawCode();
       this.views.draw(this.tabs.chosen, reel, this.details, this.cursor, this.isRun ? Infinity : horizon);
       if (hadFocus && !this.night.contains(document.activeElement)) this.night.focus({ preventScroll: true }); // its message has arrived
@@ -278,8 +280,8 @@ export class Screen {
     const { code, details, isLive, isRun, missing } = this, { isRunning, glide } = this.playhead;
     const [known, notices] = typeof details === "string" ? [null, { code: details, fields: details }] : [details.code, missing];
     const hasCode = isRun && Boolean(known);
-    code.draw({ code: hasCode || (isLive && code.isOpen), fields: hasCode || (isLive && Boolean(this.selection.actor)), opener: isLive }, notices);
     code.load(known);
+    code.draw({ code: hasCode || (isLive && code.isOpen), fields: hasCode || (isLive && Boolean(this.selection.actor)), opener: isLive }, notices);
     code.follow(this.cursor, isRunning || Boolean(glide));
   }
 

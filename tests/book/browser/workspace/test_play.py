@@ -46,7 +46,7 @@ class Player(Workspace):
         self.page.evaluate(STORE, files | (changed or {}))
         self.page.set_viewport_size(LAPTOP)
         self.enter(f"{lab}.html?play")
-        self.see(".play-log b", "No move yet")
+        self.see(".play-title", "No move yet")
 
     def move(self, *names):
         for name in names:
@@ -57,7 +57,7 @@ class Player(Workspace):
 
     def reload(self, last_move):
         self.page.reload()
-        self.see(".play-log b", last_move)
+        self.see(".play-title", last_move)
 
     def see_time_pass(self):
         self.page.wait_for_function(HAS_RUN, arg=float(self.text(".play-clock").split()[0]))
@@ -131,8 +131,8 @@ def test_game_is_shared_from_a_phone_without_its_prints(player):
     player.page.locator(".play-disc", has_text="c1").click()
     player.page.get_by_role("textbox", name="c1 key").fill(MARKUP)
     player.move("Get c1", "+1 s")
-    player.page.locator(".play-log summary").click()
-    player.see(".play-lines", "a secret")
+    player.page.get_by_role("button", name="Log", exact=True).click()
+    player.see(".log-rows", "a secret")
     assert player.page.locator("#play-pane img").count() == 0
     with player.page.expect_download() as download:
         player.move("Share this game")
@@ -147,7 +147,7 @@ def test_game_is_shared_from_a_phone_without_its_prints(player):
 def test_fields_get_every_key_and_a_refused_move_loses_nothing(player):
     player.start("kv")
     player.move("+1 s", "Put c1")
-    player.see(".play-log b", "Move 1: put")
+    player.see(".play-title", "Move 1: put")
     player.page.get_by_role("slider", name="Time").press("Home")
     assert_gets_every_key(player.page.get_by_role("textbox", name="c1 value"))
     player.move("Put c1")
@@ -181,7 +181,7 @@ def test_full_storage_keeps_the_game_in_its_tab_and_evicts_no_version(player):
     player.start("kv")
     player.page.evaluate(FILL_STORAGE)
     player.move("Put c1")
-    player.see(".play-log b", "Move 1: put")
+    player.see(".play-title", "Move 1: put")
     player.reload("Move 1: put")
     assert player.page.evaluate("localStorage['course-records/versions/old']") == "x" * 500
 
@@ -193,7 +193,7 @@ def test_damaged_game_is_replaced_by_a_new_one(player, stored):
     player.page.evaluate(STORE, SOLUTION)
     player.page.evaluate("(item) => localStorage.setItem(...item)", [RECORD, stored])
     player.enter("kv.html?play")
-    player.see(".play-log b", "No move yet")
+    player.see(".play-title", "No move yet")
 
 
 def test_finished_lab_opens_its_game_running_and_keeps_the_readers_moves(player):
@@ -215,11 +215,11 @@ def test_finished_lab_opens_its_game_running_and_keeps_the_readers_moves(player)
     assert next_lab.get_attribute("href") == "workspace-lock.html"
 
     player.move("Reset")
-    player.see(".play-log b", "No move yet")
+    player.see(".play-title", "No move yet")
     player.move("Get c2")
-    player.see(".play-log b", "Move 1: get")
+    player.see(".play-title", "Move 1: get")
     put_it_to_work()
-    player.see(".play-log b", "Move 1: get")
+    player.see(".play-title", "Move 1: get")
     assert player.page.locator(".play-mark").count() == 1
 
 
@@ -247,7 +247,7 @@ def test_stub_shows_a_recording_until_the_reader_has_written_enough(player):
     player.edit(SERVER, SOLUTION[SERVER])
     player.edit(CLERK, SOLUTION[CLERK])
     player.move("Put c1")
-    player.see(".play-log b", "Move 1: put")
+    player.see(".play-title", "Move 1: put")
     assert player.text(".play-label") == ""
 
 
@@ -264,7 +264,7 @@ def test_infinite_loops_lose_neither_code_nor_moves(browser, address):
         player.move("Try again")
         player.wait_for("Replaying")
         player.edit(SERVER, server_with("while True: pass")[SERVER])  # which ends that replay
-        player.see(".play-log b", "Move 1: get")
+        player.see(".play-title", "Move 1: get")
         player.move("+1 s")
         player.see(".play-failure", "this loop never ended")
         player.edit(SERVER, SOLUTION[SERVER])
