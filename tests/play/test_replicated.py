@@ -6,7 +6,7 @@ from collections import Counter
 import pytest
 
 from autograder.play.replay import game_of
-from autograder.suites.replicated.pictures.play.commands import Commands
+from autograder.suites.replicated.pictures.commands import Commands
 from autograder.suites.support.groups.fake_raft import LogEntry
 from autograder.suites.support.pictures.open_requests import Received
 from autograder.testing import GIVEN, Verdict

@@ -145,10 +145,10 @@ def _describe_fake_raft(event: Event) -> tuple[str, str] | None:
         case ["submitted", index, term, command]:
             return (
                 "entry",
-                f"appends {_describe_command(command)} to its log (index {index}, term {term})",
+                f"appends {describe_command(command)} to its log (index {index}, term {term})",
             )
         case ["committed" | "applied", index, term, command]:
-            return "commit", f"commits {_describe_command(command)} (index {index}, term {term})"
+            return "commit", f"commits {describe_command(command)} (index {index}, term {term})"
         case ["leading", term]:
             return "leads", f"becomes leader in term {term}"
         case ["following", term]:
@@ -164,7 +164,7 @@ def _describe_fake_raft(event: Event) -> tuple[str, str] | None:
     return None
 
 
-def _describe_command(command: Any) -> str:
+def describe_command(command: Any) -> str:
     """Describe a command, which can have any shape because the student's code defines it."""
     parts = command if isinstance(command, list) else [command]
     return line(" ".join(map(format_value, parts)), MAX_DETAIL)

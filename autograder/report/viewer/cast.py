@@ -6,17 +6,21 @@ process with a single client has that client's name.
 
 from __future__ import annotations
 
+import math
+import re
 from collections import defaultdict
 from collections.abc import Iterable
 from typing import NamedTuple
 
 from autograder.base.sanitize import line
+from autograder.cluster.trace import Reason
 from autograder.report.diagram_input import Scene
 from autograder.report.events.lanes import natural_key, readable_names
 
 OTHERS = "others"  # the address of the clients for which there is no room
-_MAX_CLIENTS, _MAX_NODES = 4, 30
+_MAX_CLIENTS, _MAX_NODES = 4, 26
 _MAX_NAME = 24  # characters
+_LONG_NAME = re.compile(r"^([a-z]{5})[a-z]{3,}(\d*)$")
 
 
 class Member(NamedTuple):
@@ -52,7 +56,7 @@ class Cast:
         self.programs: dict[str, str] = {}
         routes: dict[tuple[str, str], None] = {}
         peers: set[tuple[str, str]] = set()
-        self._servers = set(scene.names)  # a scripted actor that only sends requests is a client
+        self._servers: set[str] = set()  # a scripted actor that only sends requests is a client
         for event in scene.events:
             if event.message is not None:
                 routes[event.message.src, event.message.dest] = None
@@ -77,9 +81,18 @@ class Cast:
         )
         everyone = [self._member(scene, each, clients.get(each, ())) for each in ordered]
         self._names = {each.address: each.id for each in everyone}
+        everyone = _abbreviated(everyone)
         self.members = {each.address: each for each in _fitting(everyone, scene)}
         ends = ((self.actor_at(src), self.actor_at(dest)) for src, dest in routes)
         self.pairs = {(min(pair), max(pair)) for pair in ends if pair[0] != pair[1]}
+
+    @property
+    def hub(self) -> str:
+        """The node to which all links lead, such as a coordinator, or ""."""
+        common = (
+            set.intersection(*map(set, self.pairs)) - {OTHERS} if len(self.pairs) > 1 else set()
+        )
+        return next((each for each in common if not self.members[each].is_client), "")
 
     def actor_at(self, address: str) -> str:
         """Return the address of the actor that stands for a process."""
@@ -98,16 +111,41 @@ class Cast:
         is_client = not program and (bool(own) or program == "" or address not in self._servers)
         id = own[0] if is_client and len(own) == 1 else address
         name = readable_names({address: (program or "").rpartition(":")[2]})[address]
-        title = scene.names.get(id) or name or ("client" if is_client else "")
+        title = (
+            scene.names.get(id, "").removeprefix("scripted ")
+            or name
+            or ("client" if is_client else "")
+        )
         return Member(
             address, line(id, _MAX_NAME), line(title, _MAX_NAME), own, is_client, program is None
         )
 
 
+def _abbreviated(members: list[Member]) -> list[Member]:
+    """Shorten the names that do not fit on a disc, as in `coord2`, unless that makes two equal."""
+    ids = [_LONG_NAME.sub(r"\1\2", each.id) for each in members]
+    if len({*ids}) < len(ids):
+        return members
+    return [each._replace(id=id) for each, id in zip(members, ids, strict=True)]
+
+
 def _fitting(everyone: list[Member], scene: Scene) -> list[Member]:
-    """Merge the actors for which there is no room into one. Those that the failure names stay."""
-    named = {scene.at_fault, *scene.involved}
-    ranked = sorted(everyone, key=lambda each: named.isdisjoint((each.address, *each.clients)))
+    """Merge the actors for which there is no room into one.
+
+    Those that the failure names stay, and then those that are active closest to its moment.
+    """
+    if len(everyone) <= _MAX_CLIENTS:
+        return everyone
+    named, moment = {scene.at_fault, *scene.involved}, scene.moment
+    nearest = sorted(scene.events, key=lambda event: -abs(event.now - moment))
+    distances = {e.node: abs(e.now - moment) for e in nearest if e.reason is not Reason.TEST_OVER}
+    ranked = sorted(
+        everyone,
+        key=lambda e: (
+            named.isdisjoint((e.address, *e.clients)),
+            distances.get(e.address, math.inf),
+        ),
+    )
     clients = [each for each in ranked if each.is_client]
     hidden = [each for each in ranked if not each.is_client][_MAX_NODES:]
     if len(clients) + bool(hidden) > _MAX_CLIENTS:

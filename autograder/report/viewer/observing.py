@@ -30,6 +30,7 @@ from autograder.report.viewer.traffic import flights_of
 
 EVENTS_BEFORE, EVENTS_AFTER = 5_000, 1_000  # the window, from the moment of the failure
 _HEIGHT, _HEIGHT_WITH_TABLE = 330, 230  # pixels
+_MANY_ACTORS = 16  # they need the full height
 _BAD_EVENTS = {"crash", "cut", "pause", "strike"}
 _SECONDS_TO_WATCH = 20  # for the whole run, if nothing slows it down
 
@@ -88,9 +89,10 @@ class _Observation:
         for each in flights:
             each.src, each.dest = self._cast.actor_at(each.src), self._cast.actor_at(each.dest)
         rows = self._tracks.rows
+        is_low = rows and len(self._cast.members) < _MANY_ACTORS
         return Recording(
             lab=lab, title=LABS[lab].title if lab in LABS else lab, notice=self._notice(),
-            legend=stage.legend if rows else "", height=_HEIGHT_WITH_TABLE if rows else _HEIGHT,
+            legend=stage.legend if rows else "", height=_HEIGHT_WITH_TABLE if is_low else _HEIGHT,
             pace=Pace(idle=max(0.3, self._end / 1e6 / _SECONDS_TO_WATCH)), latency=_latency(flights),
             end=self._end, actors=self._tracks.actors, rows=rows, labels=described, flights=flights,
             narration=self._narration(),
@@ -102,11 +104,7 @@ class _Observation:
     def _read(self, step: _Step) -> None:
         stage, subject = self._stage, step.subject
         if isinstance(subject, Operation):
-            has_returned = step.rank == _RETURN
-            self._picture.read_operation(subject, has_returned)
-            if self._is_in_window():
-                stage.say(*_describe_operation(subject, has_returned))
-            (stage.read_return if has_returned else stage.read_call)(subject)
+            self._read_operation(subject, has_returned=step.rank == _RETURN)
             return
         if subject.message is None:
             self._picture.read(subject)
@@ -120,15 +118,24 @@ class _Observation:
         if stage.now <= self._last:
             stage.read(subject)
 
+    def _read_operation(self, operation: Operation, *, has_returned: bool) -> None:
+        stage, said = self._stage, len(self._stage.narration)
+        self._picture.read_operation(operation, has_returned)
+        (stage.read_return if has_returned else stage.read_call)(operation)
+        if self._is_in_window() and len(stage.narration) == said:
+            stage.say(*_describe_operation(operation, has_returned))
+
     def _narrate(self, event: Event) -> None:
         is_restart = event.kind == "start" and event.node in self._started
         if event.kind == "start":
             self._started.add(event.node)
-        is_call = event.kind in ("ask", "told", "file", "disk")
+        is_disk = event.kind in ("file", "disk")
+        is_call = is_disk or event.kind in ("ask", "told")
         if (
             (event.kind == "start" and not is_restart)
             or event.reason is Reason.TEST_OVER
             or (event.kind == "heal" and event.now >= self._end)
+            or (is_disk and self._cast.pairs)  # it would crowd out the messages, and the Log has it
             or (is_call and not self._is_in_window())
             or self._stage.narrates(event)
         ):

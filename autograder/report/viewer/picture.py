@@ -81,7 +81,7 @@ class Actor(msgspec.Struct, frozen=True, omit_defaults=True):
         place: Its position.
         chips: One or two pieces of state, such as a call's result. More belong in a `Row`.
         buttons: Its buttons, in the same order in every picture.
-        look: A `color`, and any of `leader`, `candidate`, `down`, `paused`, `isolated`, `client`,
+        look: A `color`, and any of `leader`, `candidate`, `down`, `over`, `paused`, `isolated`, `client`,
             `scripted` (a part of the test) and `small` (in a crowd, with a status only while selected).
         note: A second line on its disc, such as "term 2".
         address: Its name in messages, if that is not `id`.

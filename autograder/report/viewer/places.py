@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import math
+from bisect import bisect_left
 from collections.abc import Sequence
+from itertools import accumulate
 from string import digits
 
 from autograder.report.viewer.picture import Place, ring
 
 _MAX_RING, _MAX_ARC = 7, 4  # nodes of the usual size, without and with clients
+_MAX_GROUPS, _MAX_GROUP = 5, 7  # rows of a grid, and nodes in a row
+_SAMPLES = 1_000  # points of an oval
+_CROWD_MARGIN = 28  # percent, between the clients and a crowd
 
 
 def is_crowded(clients: Sequence[str], nodes: Sequence[str]) -> bool:
@@ -16,22 +21,31 @@ def is_crowded(clients: Sequence[str], nodes: Sequence[str]) -> bool:
     return len(nodes) > (_MAX_ARC if clients else _MAX_RING)
 
 
-def places_of(clients: Sequence[str], nodes: Sequence[str]) -> dict[str, Place]:
-    """Return the place of each client and node."""
+def places_of(clients: Sequence[str], nodes: Sequence[str], hub: str) -> dict[str, Place]:
+    """Return the place of each client and node. `hub` is the node to which all links lead, or ""."""
+    nodes = sorted(nodes, key=lambda each: each != hub)
     left = [Place(0 if nodes else 50, y, "left") for y in _spread(len(clients))]
     places = dict(zip(clients, left, strict=True))
     groups: dict[str, list[str]] = {}
     for node in nodes:
         groups.setdefault(node.rstrip(digits), []).append(node)
-    if is_crowded(clients, nodes) and sum(len(each) > 1 for each in groups.values()) > 1:
-        return places | _grid([*groups.values()], 35 if clients else 0)
-    if not clients:
-        right = _alone(len(nodes))
-    elif is_crowded(clients, nodes):
-        right = [Place(30 + round(e.x * 0.7), e.y, e.side) for e in ring(len(nodes))]
+    margin = _CROWD_MARGIN if clients else 0
+    if not is_crowded(clients, nodes):
+        right = (
+            [_on_arc(y, len(nodes)) for y in _spread(len(nodes))] if clients else _alone(len(nodes))
+        )
+    elif not hub and _fits_grid([len(each) for each in groups.values()]):
+        return places | _grid([*groups.values()], margin)
     else:
-        right = [_on_arc(y, len(nodes)) for y in _spread(len(nodes))]
+        around = _oval(len(nodes) - bool(hub), aspect=1.15 if clients else 2.0)
+        right = [Place(50, 50, "below"), *around] if hub else around
+        right = [Place(margin + e.x * (100 - margin) // 100, e.y, "below") for e in right]
     return places | dict(zip(nodes, right, strict=True))
+
+
+def _fits_grid(sizes: Sequence[int]) -> bool:
+    has_groups = sum(each > 1 for each in sizes) > 1
+    return has_groups and len(sizes) <= _MAX_GROUPS and max(sizes) <= _MAX_GROUP
 
 
 def _spread(number: int) -> list[int]:
@@ -44,6 +58,16 @@ def _alone(number: int) -> list[Place]:
     if number == 2:
         return [Place(0, 50, "left"), Place(100, 50, "right")]
     return ring(number) if number > 2 else [Place(50, 50, "right")] * number
+
+
+def _oval(number: int, aspect: float) -> list[Place]:
+    """Return places at equal distances around a wide stage. Equal angles would overlap at its sides."""
+    angles = [2 * math.pi * n / _SAMPLES for n in range(_SAMPLES)]
+    lengths = [0, *accumulate(math.hypot(aspect * math.cos(e), math.sin(e)) for e in angles)]
+    chosen = (angles[bisect_left(lengths, lengths[-1] * n / number)] for n in range(number))
+    return [
+        Place(round(50 + 50 * math.sin(e)), round(50 - 50 * math.cos(e)), "below") for e in chosen
+    ]
 
 
 def _on_arc(y: int, number: int) -> Place:

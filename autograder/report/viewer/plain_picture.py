@@ -21,7 +21,7 @@ from autograder.report.viewer.stage import Stage
 _MAX_LINKS = 45  # more lines would hide the messages
 _MAX_TEXT = 60  # characters
 # The status and look of a node after each event.
-_FAULTS = {"crash": ("crashed", "down"), "exit": ("exited", "down"), "pause": ("paused", "paused")}
+_FAULTS = {"crash": ("crashed", "down"), "exit": ("exited", "over"), "pause": ("paused", "paused")}
 
 
 class PlainPicture:
@@ -76,7 +76,7 @@ class PlainPicture:
         members = self._cast.members
         clients = [address for address, each in members.items() if each.is_client]
         nodes = [address for address, each in members.items() if not each.is_client]
-        places, is_small = places_of(clients, nodes), is_crowded(clients, nodes)
+        places, is_small = places_of(clients, nodes, self._cast.hub), is_crowded(clients, nodes)
         for address, each in members.items():
             looks = {
                 "client": each.is_client,
@@ -94,7 +94,7 @@ class PlainPicture:
 
     def _draw_call(self, address: str, operation: Operation, has_returned: bool) -> None:
         status = call_label(operation)
-        if operation.client != self._cast.members[address].id:
+        if self._cast.members[address].clients != (operation.client,) or address == OTHERS:
             status = f"{operation.client}: {status}"
         chip = Chip("waiting…", "open")
         if has_returned:

@@ -47,7 +47,7 @@ class Stage:
         """Follow the start of a client's operation."""
 
     def read_return(self, operation: Operation) -> None:
-        """Follow the end of a client's operation."""
+        """Follow the end of a client's operation. If this adds a sentence, it replaces the generic one."""
 
     def narrates(self, event: Event) -> bool:
         """Return whether an event that is not a message needs no generic sentence."""

@@ -3,29 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import NamedTuple
 
-from autograder.base.wording import format_value
 from autograder.checkers import MAYBE, Operation
 from autograder.play.goals import Goal
-from autograder.report.viewer.picture import Actor, Button, Chip, Label, Place, Row, color
+from autograder.report.viewer.picture import Actor, Button, Label, Place, Row
 from autograder.suites.kv.harness.store import start
-from autograder.suites.support.operations.requests import MISMATCH, MISSING
+from autograder.suites.kv.pictures.observer import Observer
+from autograder.suites.support.operations.requests import MISMATCH
 from autograder.suites.support.pictures.store_game import StoreGame
-from autograder.suites.support.pictures.store_traffic import RoundTrip, StoreTraffic, key_table
+from autograder.suites.support.pictures.store_traffic import StoreTraffic, key_table
 from autograder.testkit import Message
 
 _CLIENTS = {"c1": Place(0, 10, "left"), "c2": Place(0, 90, "left")}
 _SERVER = Place(100, 50, "right")
 _LOSSES = {"request": "request from", "reply": "reply to"}
-
-
-class _Entry(NamedTuple):
-    """A key's value and version. The reply to a put has no version, so only a get confirms one."""
-
-    value: str
-    version: int
-    is_confirmed: bool
 
 
 class Game(StoreGame):
@@ -78,13 +69,13 @@ class Game(StoreGame):
     async def _set_up(self) -> None:
         self._store = await start(self.cluster, 2)
         self._add_clerks(self._store.clerks)
-        self._entries: dict[str, _Entry] = {}
-        self._writers: dict[
-            tuple[str, int], str
-        ] = {}  # by key and the version that the put replaced
+        self._observer = Observer()
         clients = {clerk.address: clerk.id for clerk in self._store.clerks}
-        self._traffic = StoreTraffic(self, self._say, self._store.server.id, clients)
-        self._traffic.on_reply = self._on_reply
+        self._traffic = StoreTraffic(
+            self._say, self._store.server.id, lambda m: clients.get(m.src), self.in_flight.dropped
+        )
+        self._traffic.on_reply = self._observer.on_reply
+        self.cluster.trace.watchers.append(self._traffic.follow)
 
     async def lose_request(self, client: str) -> None:
         """Lose the next request that a client sends."""
@@ -102,29 +93,17 @@ class Game(StoreGame):
         self._store.check()
         self._store.audit_clerks()
 
-    def _on_reply(self, exchange: RoundTrip) -> None:
-        request, reply = exchange.request, exchange.reply
-        assert reply is not None
-        if reply.type == "put_ok":
-            self._entries[request.key] = _Entry(request.value, request.version + 1, False)
-            self._writers[request.key, request.version] = exchange.client
-        elif reply.type == "get_ok" and (reply.version > 0 or request.key in self._entries):
-            # A wrong server may return version 0 for a key that it does not store.
-            self._entries[request.key] = _Entry(reply.value, reply.version, True)
-        elif reply.code == MISSING and request.type == "get":
-            self._entries.pop(request.key, None)
-        elif request.type == "put" and (entry := self._entries.get(request.key)):
-            # A wrong server may count a put that it rejects.
-            self._entries[request.key] = entry._replace(is_confirmed=False)
-
     def _after_call(self, call: Operation) -> None:
         client, key = call.client, call.args[0]
         traffic = self._traffic.calls.pop(client, None)
         if call.name == "get":
-            if call.result and self._writers.get((key, call.result[1] - 1), client) != client:
+            if (
+                call.result
+                and self._observer.writers.get((key, call.result[1] - 1), client) != client
+            ):
                 self._reach("shared-value")
         elif call.error == MISMATCH:
-            if self._writers.get((key, call.args[2]), client) != client:
+            if self._observer.writers.get((key, call.args[2]), client) != client:
                 self._reach("same-version")
         elif call.error == MAYBE and traffic:
             self._say(
@@ -140,7 +119,9 @@ class Game(StoreGame):
         for client, place in _CLIENTS.items():
             yield self._client(client, place)
         yield self._server()
-        yield from key_table("keys", {key: _chips(entry) for key, entry in self._entries.items()})
+        yield from key_table(
+            "keys", {key: self._observer.chips_of(key) for key in self._observer.entries}
+        )
 
     def _server(self) -> Actor:
         """Return the server. The clients' cards are full, so it has the buttons that lose messages."""
@@ -160,9 +141,3 @@ class Game(StoreGame):
 
     def describe(self, message: Message) -> Label | None:
         return self._traffic.label(message)
-
-
-def _chips(entry: _Entry) -> list[Chip]:
-    look = color(entry.version)
-    version = Chip(f"version {entry.version}", look if entry.is_confirmed else "unconfirmed")
-    return [Chip(format_value(entry.value), f"{look} done"), version]

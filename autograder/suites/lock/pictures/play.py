@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator
 
-from autograder.base.wording import format_value, join_names
+from autograder.base.wording import join_names
 from autograder.checkers import MAYBE
 from autograder.play import game
 from autograder.play.goals import Goal
-from autograder.report.viewer.picture import Actor, Button, Chip, Label, Place, Row, color
+from autograder.report.viewer.picture import Actor, Button, Chip, Label, Place, Row
 from autograder.suites.lock.harness.clients import Client
 from autograder.suites.lock.harness.critical_sections import start_resending
+from autograder.suites.lock.pictures.observer import Observer, color_of
 from autograder.suites.support.pictures.store_traffic import RoundTrip, StoreTraffic, key_table
 from autograder.suites.support.stores.fake_store import Put
 from autograder.testkit import Message
 
 _NAME = "printer"
 _CLIENTS = {"c1": Place(0, 0, "left"), "c2": Place(0, 50, "left"), "c3": Place(0, 100, "left")}
-_COLORS = {client: color(number) for number, client in enumerate(_CLIENTS, 1)}
 _STORE = Place(100, 50, "right")
 
 
@@ -62,12 +62,14 @@ class Game(game.Game):
     async def _set_up(self) -> None:
         self._store, self._sections = await start_resending(self.cluster, 3)
         clients = {each.member.id: each.id for each in self._sections.clients}
-        self._traffic = StoreTraffic(self, self._say, "The store", clients)
-        self._traffic.on_reply, self._traffic.on_receipt = self._on_reply, self._on_receipt
-        self._keys: dict[str, list[Chip]] = {}
-        self._writers: dict[tuple[str, int], str] = {}  # by key and version
+        self._observer = observer = Observer(self._say)
+        self._traffic = StoreTraffic(
+            self._say, "The store", lambda m: clients.get(m.src), self.in_flight.dropped
+        )
+        self._traffic.on_reply, self._traffic.on_receipt = observer.on_reply, self._on_receipt
+        self.cluster.trace.watchers.append(self._traffic.follow)
         self._running: dict[str, str] = {}  # the method that each busy client is in
-        self._holders: set[str] = set()  # a wrong lock can have two
+        self._holders = observer.holders[_NAME]
         self._last_holder = ""
         self._in_doubt: set[str] = set()  # the clients whose latest reply was Maybe, after a loss
         self._picture: list[Actor | Row] = []
@@ -148,7 +150,7 @@ class Game(game.Game):
         is_stray = method == "release" and client.id not in self._holders
         self._say(f"{client.id} calls {method}{' without the lock' if is_stray else ''}")
         self._running[client.id] = method
-        self._holders.discard(client.id)
+        self._observer.on_call(client.id, method, _NAME)
         return True
 
     def _end(self, client: str) -> None:
@@ -161,10 +163,7 @@ class Game(game.Game):
             return
         call = self.cluster.history.last(client.id)
         if call.returned is not None and call.error is None:
-            others = sorted(self._holders)
-            also = f", although {others[0]} holds it" if others else ""
-            self._say(f"{client.id} acquires the lock{also}", "bad" if others else "good")
-            self._holders.add(client.id)
+            self._observer.on_acquired(client.id, _NAME, "the lock")
             del self._running[client.id]
 
     def _note_dead_holder(self) -> None:
@@ -179,23 +178,10 @@ class Game(game.Game):
             self._in_doubt.remove(client)
             self._reach("lost-reply")
 
-    def _on_reply(self, exchange: RoundTrip) -> None:
-        if exchange.reply and exchange.reply.type == "put_ok":
-            put, writer = exchange.request, exchange.client
-            look = _COLORS[writer]
-            self._writers[put.key, put.version + 1] = writer
-            self._keys[put.key] = [
-                Chip(format_value(put.value), f"{look} done"),
-                Chip(f"version {put.version + 1}", look),
-                Chip(f"put by {writer}", "more"),
-            ]
-
     def _on_receipt(self, exchange: RoundTrip) -> None:
         client, reply = exchange.client, exchange.reply
         assert reply is not None
-        if writer := self._writers.get((exchange.request.key, reply.version)):
-            source = "its own put" if writer == client else f"{writer}'s put"
-            self._say(f"{client} reads version {reply.version}, from {source}")
+        self._observer.on_receipt(exchange)
         if reply.code != MAYBE:
             self._settle_doubt(client)
         elif exchange.call.lost_reply:
@@ -209,12 +195,12 @@ class Game(game.Game):
             chips = [Chip(f"will lose {each.id}'s reply", "open bad") for each in armed]
             store = Actor(self._store.id, "versioned store", _STORE, chips, links=[*_CLIENTS])
             clients = map(self._client, self._sections.clients)
-            self._picture = [*clients, store, *key_table("keys", self._keys)]
+            self._picture = [*clients, store, *key_table("keys", self._observer.keys)]
         return iter(self._picture)
 
     def _client(self, client: Client) -> Actor:
         is_up, holds = client.member.running, client.id in self._holders
-        status, look = "idle", _COLORS[client.id]
+        status, look = "idle", color_of(client.id)
         if not is_up:
             status, look = "dead holder" if holds else "crashed", "down"
         elif holds:

@@ -78,7 +78,7 @@ def label_of(body: RequestOrReply, request: RequestOrReply | None, dest: str) ->
         case AppendEntries(entries=()):
             return Label("heartbeat", detail, is_routine=True)
         case AppendEntries(entries=entries):
-            text = ", ".join(name_of(each.command) for each in entries)
+            text = ", ".join(name_of(each.command) for each in entries[:_MAX_ENTRIES_LABEL])
             is_short = len(text) <= _MAX_ENTRIES_LABEL
             return Label(text if is_short else f"{len(entries)} entries", detail)
         case InstallSnapshot():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
+from itertools import islice
 
 from msgspec.structs import replace
 
@@ -26,17 +27,16 @@ _QUESTIONS = "look", "log_size", "began_with", "remembered"  # the test's calls 
 class Stage(stage.Stage):
     """The roles, terms and logs of a test's servers."""
 
-    legend = (
-        "Terms and logs are inferred from messages. Filled: applied. ∅: a no-op. ?: unconfirmed. "
-        "Red: named in the failure."
-    )
+    legend = "Inferred from messages. Filled: applied. ∅: no-op. ?: unconfirmed."
 
     def __init__(self, scene: Scene, cast: Cast) -> None:
         super().__init__(scene, cast)
         self._observer = observer = FinishedObserver(scene.events)
         observer.listeners.append(self._narrate)
         blamed = {scene.at_fault, *scene.involved} & observer.sizes.keys() or observer.sizes
-        self._table = LogTable(observer, _named_indexes(scene), blamed)
+        if indexes := _named_indexes(scene):
+            self.legend += " Red: the failure's index."
+        self._table = LogTable(observer, indexes, blamed)
         self._has_logs = any(_concerns_log(each) for each in scene.events)
         cases = (each.now for each in scene.events if each.kind == "case")
         self._case_begins = max((time for time in cases if time <= scene.moment), default=0)
@@ -141,8 +141,8 @@ def _named_indexes(scene: Scene) -> list[int]:
     named = [n for key in ("index", "other_index") if isinstance(n := details.get(key), int) and n]
     if named or "command" not in details:
         return named
-    entries = (entry for event in scene.events for entry in entries_in(event))
-    return [each.number for each in entries if short(each.command) == details["command"]][-1:]
+    entries = (each for event in reversed(scene.events) for each in reversed(entries_in(event)))
+    return [*islice((e.number for e in entries if short(e.command) == details["command"]), 1)]
 
 
 def _concerns_log(event: Event) -> bool:

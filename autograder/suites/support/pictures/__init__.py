@@ -1,1 +1,1 @@
-"""The moves, labels and narration that several labs' games share."""
+"""The moves, labels and narration that several labs' games and stages share."""

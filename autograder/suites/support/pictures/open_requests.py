@@ -1,10 +1,11 @@
-"""The requests that a game's servers are handling."""
+"""The requests that a run's servers are handling."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import Any
 
+from autograder.report.diagram_input import decode_body
 from autograder.testkit import Event, Message
 
 
@@ -31,7 +32,7 @@ class OpenRequests:
         if (message := event.message) is None:
             return None
         if event.kind == "deliver" and message.in_reply_to is None:
-            self.at(message.dest).append(Received(message, message.body, event.now))
+            self.at(message.dest).append(Received(message, decode_body(message), event.now))
         elif event.kind == "send" and message.in_reply_to is not None:
             for request in (waiting := self.at(message.src)):
                 if (request.message.src, request.message.msg_id) == (

@@ -1,4 +1,4 @@
-"""The labels of a versioned store's messages in a game."""
+"""The labels of a versioned store's messages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The messages between a game's clients and its one store: their labels, narration and fate.
+"""The messages between a run's clients and its one store: their labels, narration and fate.
 
 An exchange is a *poll* if the same call has already had the same reply to the same request. That also
 covers a lock that polls with several requests in turn. A lost message or a new `Maybe` starts the count
@@ -8,12 +8,11 @@ again, so that the requests with which a client recovers are always shown.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 from autograder.base.wording import counted, format_value
 from autograder.checkers import MAYBE
-from autograder.play.game import Game
 from autograder.report.viewer.picture import Chip, Label, Row
 from autograder.suites.support.operations.wire import StoreBody, decode_body
 from autograder.suites.support.pictures.store_labels import label_of
@@ -55,30 +54,34 @@ class RoundTrip:
 
 
 class StoreTraffic:
-    """A trace watcher that narrates lost messages, retries and the outcomes of puts.
+    """A narrator of lost messages, retries and the outcomes of puts. Pass every event to `follow`.
 
     Args:
-        game: The game.
-        say: The game's function that adds a sentence and its look to the narration.
+        say: A function that adds a sentence and its look to the narration.
         store: The store's name at the start of a sentence.
-        clients: The ID of each client, by its address.
+        client_of: A function that returns the client that has sent a request, or None to ignore it.
+        dropped: The numbers of the messages that a player has dropped, which have their own sentences.
 
     Attributes:
-        calls: The traffic of each client's current call. The game removes it when the call ends.
+        calls: The traffic of each client's current call. Its owner removes it when the call ends.
         on_reply: A function to call when the store sends a reply that is not routine.
         on_receipt: A function to call when the client receives such a reply.
     """
 
     def __init__(
-        self, game: Game, say: Callable[[str, str], None], store: str, clients: Mapping[str, str]
+        self,
+        say: Callable[[str, str], None],
+        store: str,
+        client_of: Callable[[Message], str | None],
+        dropped: Collection[int] = (),
     ) -> None:
         self.calls: dict[str, CallTraffic] = defaultdict(CallTraffic)
         self.on_reply: Callable[[RoundTrip], None] = lambda _: None
         self.on_receipt: Callable[[RoundTrip], None] = lambda _: None
-        self._game, self._say, self._store, self._clients = game, say, store, clients
+        self._say, self._store, self._client_of, self._dropped = say, store, client_of, dropped
+        self._down: set[str] = set()
         self._by_id: dict[tuple[str, int | None], RoundTrip] = {}
         self._by_number: dict[int, RoundTrip] = {}
-        game.cluster.trace.watchers.append(self._follow)
 
     def label(self, message: Message) -> Label | None:
         """Return the label of a get, a put or a reply to one."""
@@ -87,7 +90,10 @@ class StoreTraffic:
         body = exchange.request if message.in_reply_to is None else exchange.reply or StoreBody()
         return label_of(body, exchange.attempt, exchange.is_routine)
 
-    def _follow(self, event: Event) -> None:
+    def follow(self, event: Event) -> None:
+        """Note an event."""
+        if event.kind in ("crash", "exit", "start"):
+            (self._down.discard if event.kind == "start" else self._down.add)(event.node)
         if (message := event.message) is None:
             return
         is_request = message.in_reply_to is None
@@ -100,7 +106,7 @@ class StoreTraffic:
                 self._receive(exchange, exchange.reply)
 
     def _send_request(self, message: Message) -> None:
-        client, request = self._clients.get(message.src), decode_body(message)
+        client, request = self._client_of(message), decode_body(message)
         if client is None or request.type not in ("get", "put"):
             return
         call = self.calls[client]
@@ -113,8 +119,10 @@ class StoreTraffic:
             self._say(f"{client} has no reply, so it sends the {request.type} again", "")
 
     def _send_reply(self, message: Message) -> None:
-        if (exchange := self._by_id.pop((message.dest, message.in_reply_to), None)) is None:
+        if (exchange := self._by_id.get((message.dest, message.in_reply_to))) is None:
             return
+        if exchange.reply is not None:  # the network has duplicated the request
+            exchange = replace(exchange)
         self._by_number[message.number] = exchange
         reply = exchange.reply = decode_body(message)
         is_new = exchange.attempt == 1 and reply not in exchange.call.replies.get(
@@ -151,8 +159,7 @@ class StoreTraffic:
         call.replies.setdefault(exchange.request, set()).add(reply)
 
     def _lose(self, message: Message, exchange: RoundTrip) -> None:
-        recipient = self._game.cluster.members.get(message.dest)
-        if recipient and not recipient.running:
+        if message.dest in self._down:
             return
         call, is_request = exchange.call, message.in_reply_to is None
         call.replies.clear()
@@ -160,7 +167,7 @@ class StoreTraffic:
         if exchange.request.type == "put":
             call.lost_request |= is_request
             call.lost_reply |= not is_request
-        if message.number not in self._game.in_flight.dropped:  # that move has its own sentence
+        if message.number not in self._dropped:
             request = f"{exchange.client}'s {exchange.request.type}"
             self._say(
                 f"{request} is lost" if is_request else f"The reply to {request} is lost", "bad"

@@ -4,9 +4,8 @@ Students design this lab's messages, so the picture rests on two things that eve
 calls of `map` and `reduce`, and the files.
 
 game.py      the moves, the narration and the picture
-attempts.py  which worker has worked on which task
+calls.py     the workers' calls, which the game passes to the observer
 files.py     the shared directory, which decides whether a task is done
-labels.py    the labels of the messages, and the rule for which of them are polls
 """
 
 from autograder.suites.mapreduce.pictures.play.game import Game

@@ -15,9 +15,10 @@ from autograder.suites.mapreduce.checks.output import read_output
 from autograder.suites.mapreduce.harness.job import Job
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, Task
 from autograder.suites.mapreduce.harness.workers import REASSIGN_LIMIT, TASK_TIMEOUT
-from autograder.suites.mapreduce.pictures.play.attempts import Attempt, Attempts
+from autograder.suites.mapreduce.pictures.labels import Shape, labels_of, name_of, task_in
+from autograder.suites.mapreduce.pictures.observer import COLORS, Attempt, Observer
+from autograder.suites.mapreduce.pictures.play.calls import Calls
 from autograder.suites.mapreduce.pictures.play.files import Files
-from autograder.suites.mapreduce.pictures.play.labels import labels_of, name_of, task_in
 from autograder.testkit import Event, Member, Message
 
 _FILES = {"a.txt": "red fox red hen", "b.txt": "old fox old owl", "c.txt": "red owl big fox"}
@@ -27,11 +28,11 @@ _TASKS = [
     *(Task("reduce", number) for number in range(_REDUCES)),
 ]
 _TASK_FILES = {name for task in _TASKS for name in task.files(_REDUCES)}
+_SHAPE = Shape([*_FILES], _REDUCES)
 _MAP_TIME, _REDUCE_TIME = 2.0, 0.5  # seconds for an input, and for a key
 _CHECK_INTERVAL = 0.25  # seconds
 _COORDINATOR = Place(0, 50, "left")
 _WORKERS = [Place(100, y, "right") for y in (0, 50, 100)]  # as many as may run at the same time
-_COLORS = {"map": color(1), "reduce": color(4)}
 _TABLE = "task"
 _SHOWN_ATTEMPTS, _SHOWN_LEFTOVERS = 3, 3
 _LONGEST_NAME = 16  # characters of a key, or of a file that belongs to no task
@@ -66,8 +67,9 @@ class Game(game.Game):
         self._shown: list[Member] = []
         self._counts: list[Chip] = []
         self._files = Files(job)
-        self._attempts = Attempts(job, self._files, self._on_attempt)
-        self._killed: set[str] = set()
+        self._observer = Observer(self._on_attempt, sees_calls=True)
+        self._reader = Calls(job, self._files, self._observer)
+        self._killed = self._observer.killed
         self._done: set[Task] = set()
         self._overtaken: dict[Attempt, Attempt] = {}  # the successor of each paused attempt
         self._late: set[Attempt] = set()  # those whose end after a pause has been narrated
@@ -137,8 +139,8 @@ class Game(game.Game):
         return None
 
     def _during(self, worker: str) -> str:
-        self._attempts.refresh()
-        attempt = self._attempts.current(worker)
+        self._reader.refresh()
+        attempt = self._observer.current(worker)
         return f" in the middle of {self._name(attempt)}" if attempt else ""
 
     async def _keep_checking(self) -> None:
@@ -174,19 +176,19 @@ class Game(game.Game):
             self._say(f"{'The coordinator' if is_coordinator else event.node} exits")
         elif event.kind == "send" and (message := event.message):
             if message.src in self._files.writers.values():
-                self._attempts.refresh()
-                if not self._attempts.current(message.src):
+                self._reader.refresh()
+                if not self._observer.current(message.src):
                     self._files.close(message.src)
-            if task := task_in(message, self._job):
-                self._attempts.refresh()
+            if task := task_in(message, _SHAPE):
+                self._reader.refresh()
                 if message.type not in ASSIGNMENTS:
-                    self._attempts.report(message.src, task)
+                    self._observer.report(message.src, task)
                 elif worker := self.cluster.members.get(message.dest):
-                    self._attempts.assign(worker, task)
+                    self._observer.assign(worker, task, self.cluster.now)
 
     def _on_attempt(self, attempt: Attempt) -> None:
         worker, name = attempt.worker, self._name(attempt)
-        earlier = [each for each in self._attempts.all[:-1] if attempt.repeats(each)]
+        earlier = [each for each in self._observer.all[:-1] if attempt.repeats(each)]
         start = f"{worker.id} {'starts' if attempt.calls else 'is assigned'} {name}"
         if not worker.running:
             self._say(f"The coordinator assigns {name} to {worker.id}, which is gone", "bad")
@@ -201,14 +203,14 @@ class Game(game.Game):
         else:
             after = f"{attempt.since - last.since:.1f} s"
             self._say(f"After {after}, {worker.id} takes over {name} from {last.worker.id}", "good")
-            if last.worker.id in self._killed and last is self._attempts.latest[last.worker.id]:
+            if last.worker.id in self._killed and last is self._observer.latest[last.worker.id]:
                 self._reach("killed-worker")
         if worker.running:
             unfinished = (each for each in earlier if each.worker.paused and not each.has_ended)
             self._overtaken |= {each: attempt for each in unfinished if each.worker is not worker}
 
     def update(self) -> None:
-        self._attempts.refresh()
+        self._reader.refresh()
         self._files.refresh()
         if self._version() == self._drawn:
             return
@@ -222,13 +224,13 @@ class Game(game.Game):
         """Return a value that changes whenever the picture does. Most events are polls, which keep it."""
         files, now = self._files, self.cluster.now
         clocks = [int(now - each.since) for each in self._stalled]
-        known = len(self.narration), len(self._job.workers), self._attempts.changes
+        known = len(self.narration), len(self._job.workers), self._observer.changes
         return known, files.names, len(files.writers), clocks
 
     def _narrate_files(self) -> None:
         before, self._done = self._done, {*filter(self._files.prove, _TASKS)}
         for task in sorted(self._done - before):
-            self._say(f"{name_of(task, self._job).capitalize()} is done", "good")
+            self._say(f"{name_of(task, _SHAPE).capitalize()} is done", "good")
 
     def _narrate_late_ends(self) -> None:
         for slow, successor in self._overtaken.items():
@@ -243,7 +245,7 @@ class Game(game.Game):
         for task in _TASKS:
             attempts = self._attempts_at(task)
             unfinished = [each for each in attempts if not each.has_ended]
-            if task not in self._done and unfinished and all(map(self._fate, unfinished)):
+            if task not in self._done and unfinished and all(map(self._observer.fate, unfinished)):
                 yield max(attempts, key=lambda each: each.since)
 
     def _narrate_stalls(self) -> None:
@@ -262,21 +264,10 @@ class Game(game.Game):
                 self._say(f"No worker has taken over {self._name(each)} yet", "bad")
 
     def _name(self, attempt: Attempt) -> str:
-        return name_of(attempt.task, self._job) if attempt.task else f"a {attempt.kind} task"
+        return name_of(attempt.task, _SHAPE) if attempt.task else f"a {attempt.kind} task"
 
     def _attempts_at(self, task: Task) -> list[Attempt]:
-        return [each for each in self._attempts.all if each.task == task]
-
-    def _fate(self, attempt: Attempt) -> str:
-        """Return the reason why an attempt makes no progress, or ""."""
-        worker = attempt.worker
-        if attempt.has_ended:
-            return ""
-        if not attempt.calls and attempt is not self._attempts.latest[worker.id]:
-            return "never began"
-        if not worker.running:
-            return "killed" if worker.id in self._killed else "exited"
-        return "paused" if worker.paused else ""
+        return self._observer.by_task.get(task, [])
 
     # ---- picture ---------------------------------------------------------------------------------
 
@@ -303,10 +294,10 @@ class Game(game.Game):
     def _worker(self, worker: Member, place: Place) -> Actor:
         status, look, note = "idle", "", ""
         pause = Button("Pause", "pause", worker.running)
-        if attempt := self._attempts.current(worker.id):
+        if attempt := self._observer.current(worker.id):
             verb = "mapping" if attempt.kind == "map" else "reducing"
             status = f"{verb} {line(attempt.calls[-1], _LONGEST_NAME)}"
-            look, note = _COLORS[attempt.kind], attempt.kind
+            look, note = COLORS[attempt.kind], attempt.kind
         if not worker.running:
             status, look = ("killed", "down") if worker.id in self._killed else ("exited", "")
             note = ""
@@ -316,8 +307,8 @@ class Game(game.Game):
         return Actor(worker.id, status, place, (), buttons, look, note)
 
     def _task_row(self, task: Task) -> Row:
-        look = _COLORS[task.kind]
-        chips = latest([*map(self._attempt_chip, self._attempts_at(task))], _SHOWN_ATTEMPTS)
+        look = COLORS[task.kind]
+        chips = latest([*map(self._observer.chip_of, self._attempts_at(task))], _SHOWN_ATTEMPTS)
         chips += [
             _timeout_chip(self.cluster.now - e.since) for e in self._stalled if e.task == task
         ]
@@ -328,20 +319,14 @@ class Game(game.Game):
                 chips.append(Chip(name, f"{look} done"))
         if task in self._done:
             chips.append(Chip("✓", "more good", title="done"))
-        return Row(_TABLE, name_of(task, self._job), chips)
-
-    def _attempt_chip(self, attempt: Attempt) -> Chip:
-        if fate := self._fate(attempt):
-            return Chip(f"{attempt.worker.id} {fate}", "bad")
-        if attempt.has_ended:
-            return Chip(attempt.worker.id, _COLORS[attempt.kind])
-        doing = "running" if attempt.is_in_call else "assigned"
-        return Chip(f"{attempt.worker.id} {doing}", f"{_COLORS[attempt.kind]} open")
+        return Row(_TABLE, name_of(task, _SHAPE), chips)
 
     def describe(self, message: Message) -> Label | None:
         if self._labeled != len(self.cluster.trace.events):
             self._labeled = len(self.cluster.trace.events)
-            self._labels = dict(labels_of(self._job, self._attempts.lines))
+            events, coordinators = self.cluster.trace.events, {self._job.coordinator.id}
+            lines = self._observer.lines
+            self._labels = dict(labels_of(events, coordinators, _SHAPE, lines))
         return self._labels.get(message.number)
 
 

@@ -61,7 +61,7 @@ class Game(StoreGame, GroupGame):
         assert isinstance(group, SimulatedGroup)
         self._group = group
         self._replicas = Replicas(group, self._say)
-        self.cluster.trace.watchers.append(self._replicas.follow)
+        self.cluster.trace.watchers.append(self._replicas.observer.follow)
         # By key, value and version, the time at which a leader first crashed with them.
         self._at_risk: dict[tuple[str, str, int], int] = {}
         self._majority_lost = 0  # the time of the latest crash that left one server
@@ -77,7 +77,7 @@ class Game(StoreGame, GroupGame):
         now, leader = self.cluster.engine.now, self._group.leader
         if leader and leader.id == server:
             self.update()
-            for key, entry in self._replicas.values_of(server).items():
+            for key, entry in self._replicas.observer.replicas[server].values.items():
                 self._at_risk.setdefault((key, *entry), now)
         if len(running := self._running()) == 2 and server in running:
             self._majority_lost = now

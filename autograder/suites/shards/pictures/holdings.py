@@ -1,6 +1,6 @@
 """The shards and keys of each group, as its replies report them.
 
-A student chooses how a group stores its shards, so the game reads only messages. A group that has
+A student chooses how a group stores its shards, so a picture reads only messages. A group that has
 acknowledged a freeze, an install or a delete has executed it, unless the handout's rule for late and
 duplicate requests applies. A key is stored once a put of it has succeeded. It then travels in the
 frozen state, which is opaque, so it is unconfirmed at the new group until a reply shows it there.
@@ -9,7 +9,7 @@ frozen state, which is opaque, so it is unconfirmed at the new group until a rep
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterable
+from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -53,8 +53,8 @@ class Holdings:
         moved: The keys that have been installed at another group.
     """
 
-    def __init__(self, groups: Iterable[str]) -> None:
-        self.copies = {group: [Copy() for _ in range(SHARDS)] for group in groups}
+    def __init__(self) -> None:
+        self.copies: dict[str, list[Copy]] = defaultdict(lambda: [Copy() for _ in range(SHARDS)])
         self.moved: set[str] = set()
         self._frozen: dict[tuple[int, str], dict[str, bool]] = {}  # the keys, by shard and state
 
@@ -86,7 +86,7 @@ class Holdings:
 
 def _on_result(copy: Copy, key: str, request: Received, reply: dict[str, Any]) -> None:
     is_served, code = copy.phase is Phase.SERVED, reply.get("code")
-    has_key = reply["type"] in ("get_ok", "put_ok")
+    has_key = reply.get("type") in ("get_ok", "put_ok")
     if request.arrived > copy.since:
         # A group may repeat its reply to a put after the shard has left, but it may not serve a get.
         serves_get = request.body["type"] == "get" and (has_key or code == MISSING)

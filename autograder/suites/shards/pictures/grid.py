@@ -4,22 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from itertools import groupby
+from string import ascii_uppercase
 
 from autograder.base.sanitize import line
 from autograder.base.wording import counted, format_value, join_names
 from autograder.report.viewer.picture import Chip, Row, color
 from autograder.suites.shards.harness.configs import SHARDS, Config
-from autograder.suites.shards.pictures.play.holdings import Copy, Phase
+from autograder.suites.shards.pictures.holdings import Copy, Phase
 
-GROUPS = "ABC"
 _TABLE = "shard"
 _MAX_KEY = 6  # characters
 _VERBS = {Phase.FROZEN: "freezes", Phase.SERVED: "installs", Phase.ABSENT: "deletes"}
 
 
 def color_of(group: str) -> str:
-    """Return the look of a group, or "" for a name that the game does not have."""
-    return color(GROUPS.index(group) + 1) if group in {*GROUPS} else ""
+    """Return the look of a group, or "" unless its name is a capital letter."""
+    return color(ascii_uppercase.index(group) + 1) if group in {*ascii_uppercase} else ""
 
 
 def moves_in(config: Config | None) -> dict[int, tuple[str, str]]:

@@ -1,4 +1,4 @@
-"""The moves, the goals and the actors of the `shards` lab's game."""
+"""The game of the `shards` lab."""
 
 from __future__ import annotations
 
@@ -11,15 +11,14 @@ from autograder.report.viewer.picture import Actor, Button, Label, Place, Row
 from autograder.report.viewer.recording import Pace
 from autograder.suites.shards.harness.configs import Config
 from autograder.suites.shards.harness.deployment import deploy
-from autograder.suites.shards.pictures.play import grid
-from autograder.suites.shards.pictures.play.grid import GROUPS
-from autograder.suites.shards.pictures.play.holdings import Holdings, Phase
-from autograder.suites.shards.pictures.play.labels import group_label, store_label
+from autograder.suites.shards.pictures import grid
+from autograder.suites.shards.pictures.observer import Observer, group_of
 from autograder.suites.support.operations.requests import WRONG_GROUP
-from autograder.suites.support.pictures.open_requests import OpenRequests
+from autograder.suites.support.operations.wire import decode_body
 from autograder.suites.support.pictures.store_game import StoreGame
 from autograder.testkit import Event, Message
 
+_GROUPS = "ABC"
 _MOVER = "mover"
 _PLACES = {
     "c1": Place(0, 27, "left"),
@@ -66,22 +65,18 @@ class Game(StoreGame):
     HEIGHT = 300
 
     async def _set_up(self) -> None:
-        self._requests, self._holdings = OpenRequests(), Holdings(GROUPS)
-        self._config: Config | None = None
+        self._observer = Observer(self._say)
         self._work = ""
         self._refused: set[tuple[str, int]] = (
             set()
         )  # the client and start of calls that got WrongGroup
         self._was_interrupted = False  # whether the mover has crashed with shards in transit
-        self._rows: dict[str, Row] = {}  # of the groups that have not changed since
-        self._store = await deploy(self.cluster, GROUPS)
-        self._group_of = {group.names[0]: name for name, group in self._store.groups.items()}
-        self._config_row = grid.config_row(None)
+        self._store = await deploy(self.cluster, _GROUPS)
         self.cluster.trace.watchers.append(self._on_event)
         self._mover = await self._store.start_controller()
         await self._store.change(self._mover, "join", "A")
         self._add_clerks(await self._store.clients(2))
-        self._narrated = {group: self._phases(group) for group in GROUPS}
+        self.update()
         self.narration.clear()
         # The messages of A's join precede the game.
         self._prologue = {each.message.number for each in self.cluster.trace.events if each.message}
@@ -138,11 +133,15 @@ class Game(StoreGame):
         await self.cluster.ask(self._mover, method, *arguments, type=None)
         self._say(f"The mover's {work} returns", "good")
 
+    @property
+    def _config(self) -> Config | None:
+        return self._observer.config
+
     def _is_member(self, group: str) -> bool:
         return self._config is not None and group in self._config.groups
 
     def _may_leave(self, group: str) -> bool:
-        return any(self._is_member(other) for other in GROUPS if other != group)
+        return any(self._is_member(other) for other in _GROUPS if other != group)
 
     def _check(self) -> None:
         self._store.check()
@@ -150,21 +149,14 @@ class Game(StoreGame):
     def _after_call(self, call: Operation) -> None:
         was_refused = (call.client, call.invoked) in self._refused
         has_value = call.name == "get" and call.error is None
-        if was_refused and has_value and call.args[0] in self._holdings.moved:
+        if was_refused and has_value and call.args[0] in self._observer.holdings.moved:
             self._reach("wrong-group")
 
     def _on_event(self, event: Event) -> None:
-        if (request := self._requests.follow(event)) is None or (reply := event.message) is None:
-            return
-        if group := self._group_of.get(reply.src):
-            body = reply.body
-            self._holdings.on_reply(group, request, body, event.now)
-            self._rows.pop(group, None)
-            if body.get("code") == WRONG_GROUP and reply.dest != self._mover.id:
-                self._note_refusal(group, reply.dest)
-        elif reply.type == "put_ok" and (config := self._store.config_store.config):
-            self._config, self._config_row = config, grid.config_row(config)
-            self._say(grid.narrate_config(config))
+        self._observer.follow(event)
+        reply = event.message if event.kind == "send" else None
+        if reply and reply.type == "error" and decode_body(reply).code == WRONG_GROUP:
+            self._note_refusal(group_of(reply.src), reply.dest)
 
     def _note_refusal(self, group: str, address: str) -> None:
         for client, clerk in self._clerks.items():
@@ -175,31 +167,17 @@ class Game(StoreGame):
                     f"{group} does not serve the shard, and rejects {client}'s {call.name}", "bad"
                 )
 
-    def _phases(self, group: str) -> list[Phase]:
-        return [copy.phase for copy in self._holdings.copies[group]]
-
     def update(self) -> None:
-        for group in GROUPS:
-            if group not in self._rows:
-                self._rows[group] = grid.group_row(group, self._holdings.copies[group])
-                self._narrate(group)
-
-    def _narrate(self, group: str) -> None:
-        """Narrate a group's steps together, once it has replied to all of them."""
-        waiting = self._requests.at(self._store.groups[group].names[0])
-        if not any(each.message.src == self._mover.id for each in waiting):
-            before, self._narrated[group] = self._narrated[group], self._phases(group)
-            for sentence in grid.narrate_group(group, before, self._narrated[group]):
-                self._say(sentence)
+        self._observer.update()
 
     def picture(self) -> Iterator[Actor | Row]:
         is_ready = self._mover.running and self._is_idle(_MOVER)
         yield from (self._client(client, _PLACES[client]) for client in self._clerks)
         yield self._mover_actor()
-        yield from (self._group_actor(group, is_ready) for group in GROUPS)
+        yield from (self._group_actor(group, is_ready) for group in _GROUPS)
         yield self._store_actor()
-        yield self._config_row
-        yield from (self._rows[group] for group in GROUPS if group in self._rows)
+        yield self._observer.config_row
+        yield from map(self._observer.row_of, _GROUPS)
 
     def _mover_actor(self) -> Actor:
         status = "idle" if self._is_idle(_MOVER) else f"running {self._work}"
@@ -226,6 +204,4 @@ class Game(StoreGame):
     def describe(self, message: Message) -> Label | None:
         if message.number in self._prologue:
             return Label("setup", "a message of join(A), before the game", is_routine=True)
-        if self._store.config_store.store.id in (message.src, message.dest):
-            return store_label(message)
-        return group_label(message, self._requests.answered_by(message))
+        return self._observer.label(message)

@@ -6,6 +6,7 @@ from typing import Any
 
 import msgspec
 
+from autograder.report.diagram_input import decode_body as fields_of
 from autograder.report.viewer.picture import Label
 from autograder.suites.shards.harness.configs import Config
 from autograder.suites.support.operations.wire import decode_body
@@ -17,7 +18,7 @@ _RESULTS = {"freeze_ok": "frozen", "install_ok": "installed", "delete_ok": "dele
 
 def group_label(message: Message, request: dict[str, Any]) -> Label | None:
     """Return the label of a message to or from a group. `request` is the one that it answers."""
-    match message.body, request:
+    match fields_of(message), request:
         case {
             "type": "freeze" | "install" | "delete" as step,
             "shard": int(shard),
@@ -32,13 +33,11 @@ def group_label(message: Message, request: dict[str, Any]) -> Label | None:
 
 def store_label(message: Message) -> Label | None:
     """Return the label of a message to or from the configuration store."""
-    match message.body:
+    match fields_of(message):
         case {"type": "get"}:
             return Label("get config", "get the configuration")
         case {"type": "put" | "get_ok" as type, "value": str(text)}:
-            try:
-                config = msgspec.json.decode(text, type=Config)
-            except msgspec.DecodeError:
+            if (config := config_in(text)) is None:
                 short, detail = "config ?", "a value that is not a configuration"
             else:
                 state = "in progress" if config.before else "complete"
@@ -49,3 +48,11 @@ def store_label(message: Message) -> Label | None:
                 else Label(short, detail, "ok")
             )
     return label_of(decode_body(message))
+
+
+def config_in(text: str) -> Config | None:
+    """Decode a value of the configuration store, or return None if it is not a configuration."""
+    try:
+        return msgspec.json.decode(text, type=Config)
+    except (msgspec.DecodeError, RecursionError):
+        return None

@@ -1,20 +1,32 @@
-"""The attempts of a game's workers at the job's tasks.
+"""The attempts of a job's workers at its tasks.
 
 The calls of `map` and `reduce` reveal an attempt in any design. The provided assignment messages reveal
-it earlier, which matters if the worker is killed before its assignment arrives.
+it earlier, which matters if the worker is killed before its assignment arrives. A test's trace has
+only those messages.
 """
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from typing import Protocol
 
-from autograder.suites.mapreduce.harness.call_log import Marker, parse_notes
-from autograder.suites.mapreduce.harness.job import Job
+from autograder.report.viewer.picture import Chip, color
+from autograder.suites.mapreduce.harness.call_log import Marker
 from autograder.suites.mapreduce.harness.protocol import Task
-from autograder.suites.mapreduce.pictures.play.files import Files
-from autograder.testkit import Member
+
+COLORS = {"map": color(1), "reduce": color(4)}
+
+
+class Worker(Protocol):
+    """The current state of a worker's process."""
+
+    id: str
+    paused: bool
+
+    @property
+    def running(self) -> bool:
+        """Whether it has neither exited nor been killed."""
 
 
 @dataclass(eq=False)
@@ -31,7 +43,7 @@ class Attempt:
         is_reported: Whether the worker has sent the provided report.
     """
 
-    worker: Member
+    worker: Worker
     kind: str
     task: Task | None
     since: float
@@ -51,41 +63,34 @@ class Attempt:
         return self.kind == other.kind and bool({*self.calls} & {*other.calls})
 
 
-class Attempts:
+class Observer:
     """The attempts so far.
 
     Args:
-        job: The job.
-        files: Its files.
         on_new: A function to call with each new attempt.
+        sees_calls: Whether `note_call` receives the workers' calls.
 
     Attributes:
         all: The attempts, in the order in which they were found.
+        by_task: The same attempts, by their task.
         latest: The last attempt of each worker.
         lines: The beginnings and ends of each worker's calls.
+        killed: The workers that have been killed.
         changes: The number of changes so far.
     """
 
-    def __init__(self, job: Job, files: Files, on_new: Callable[[Attempt], None]) -> None:
+    def __init__(self, on_new: Callable[[Attempt], None], *, sees_calls: bool) -> None:
         self.all: list[Attempt] = []
+        self.by_task: dict[Task | None, list[Attempt]] = {}
         self.latest: dict[str, Attempt] = {}
         self.lines: dict[str, list[Marker]] = {}
+        self.killed: set[str] = set()
         self.changes = 0
-        self._job, self._files, self._on_new = job, files, on_new
-        self._read = Counter[str]()  # the number of each worker's notes that have been parsed
+        self._on_new, self._sees_calls = on_new, sees_calls
 
-    def refresh(self) -> None:
-        """Read the workers' new calls."""
-        for worker in self._job.workers:
-            # Reading `log` instead would let prints wake the game, so drawing could change the run.
-            if len(worker.notes) > (read := self._read[worker.id]):
-                self._read[worker.id] = len(worker.notes)
-                for line in parse_notes(worker.notes[read:], self._job.nonce):
-                    self._add_line(worker, line)
-
-    def assign(self, worker: Member, task: Task) -> None:
-        """Note that the coordinator has sent an assignment."""
-        now, last = self._job.cluster.now, self.latest.get(worker.id)
+    def assign(self, worker: Worker, task: Task, now: float) -> None:
+        """Note that the coordinator has sent an assignment at the second `now`."""
+        last = self.latest.get(worker.id)
         self.changes += 1
         if last and last.task == task and not last.has_ended:
             last.since = now
@@ -103,7 +108,28 @@ class Attempts:
         last = self.latest.get(worker)
         return last if last and last.is_in_call else None
 
-    def _add_line(self, worker: Member, line: Marker) -> None:
+    def fate(self, attempt: Attempt) -> str:
+        """Return the reason why an attempt makes no progress, or ""."""
+        worker = attempt.worker
+        if attempt.has_ended:
+            return ""
+        if not attempt.calls and attempt is not self.latest[worker.id]:
+            return "never began" if self._sees_calls else "did not report"
+        if not worker.running:
+            return "killed" if worker.id in self.killed else "exited"
+        return "paused" if worker.paused else ""
+
+    def chip_of(self, attempt: Attempt) -> Chip:
+        """Return an attempt's worker and state."""
+        if fate := self.fate(attempt):
+            return Chip(f"{attempt.worker.id} {fate}", "bad")
+        if attempt.has_ended:
+            return Chip(attempt.worker.id, COLORS[attempt.kind])
+        doing = "running" if attempt.is_in_call else "assigned"
+        return Chip(f"{attempt.worker.id} {doing}", f"{COLORS[attempt.kind]} open")
+
+    def note_call(self, worker: Worker, line: Marker, task: Task | None) -> None:
+        """Note the beginning of a call for a task, or its end."""
         self.lines.setdefault(worker.id, []).append(line)
         self.changes += 1
         last = self.latest.get(worker.id)
@@ -112,21 +138,15 @@ class Attempts:
                 if each.worker is worker and each.calls[-1:] == [line.name]:
                     each.is_in_call = False
             return
-        task = self._task_of(line)
         if last and _continues(last, line, task):
             last.calls.append(line.name)
             last.is_in_call = True
         else:
             self._add(Attempt(worker, line.kind, task, line.now, [line.name], is_in_call=True))
 
-    def _task_of(self, line: Marker) -> Task | None:
-        if line.kind == "reduce":
-            return self._files.reduce_task_of(line.name)
-        inputs = self._job.inputs
-        return Task("map", inputs.index(line.name)) if line.name in inputs else None
-
     def _add(self, attempt: Attempt) -> None:
         self.all.append(attempt)
+        self.by_task.setdefault(attempt.task, []).append(attempt)
         self.latest[attempt.worker.id] = attempt
         self._on_new(attempt)
 

@@ -1,4 +1,4 @@
-"""The labels of a game's messages, which students may design.
+"""The labels of a job's messages, which students may design.
 
 The provided messages have fixed labels. Any other message is labeled with its type and the input or the
 words in its fields. It is a poll unless that label or one of its flags has changed, or the worker's
@@ -7,16 +7,16 @@ calls give it a reason. Numbers do not count, because a poll may carry a counter
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_left
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
 from autograder.play.game import LATENCY
 from autograder.report.viewer.picture import Label
 from autograder.suites.mapreduce.harness.call_log import Marker
-from autograder.suites.mapreduce.harness.job import Job
 from autograder.suites.mapreduce.harness.protocol import (
     ASSIGNMENTS,
     REPORTS,
@@ -24,7 +24,7 @@ from autograder.suites.mapreduce.harness.protocol import (
     describe,
     fields_of,
 )
-from autograder.testkit import Message
+from autograder.testkit import Event, Message
 
 _LONGEST_WORD = 8  # characters; a longer string is probably a worker's random name
 _REACTION = 2 * LATENCY  # seconds from a message's sending until its recipient has acted on it
@@ -36,27 +36,39 @@ _PROVIDED = {
 }
 
 
-def task_in(message: Message, job: Job) -> Task | None:
-    """Return the task of a provided assignment or report."""
+class Shape(NamedTuple):
+    """The input files of a job, and its number of reduce tasks."""
+
+    inputs: Sequence[str]
+    n_reduce: int
+
+
+def task_in(message: Message, job: Shape | None) -> Task | None:
+    """Return the task of a provided assignment or report. A test's trace does not tell the shape."""
     if message.type not in (*ASSIGNMENTS, *REPORTS):
         return None
     kind, number = message.type.partition("_")[0], fields_of(message).get("number")
-    tasks = len(job.inputs) if kind == "map" else job.n_reduce
+    tasks = math.inf if job is None else len(job.inputs) if kind == "map" else job.n_reduce
     return Task(kind, number) if type(number) is int and 0 <= number < tasks else None
 
 
-def name_of(task: Task, job: Job) -> str:
+def name_of(task: Task, job: Shape | None) -> str:
     """Return a task's name in the picture, such as "map a.txt" or "reduce 0"."""
-    return f"{task.kind} {job.inputs[task.number] if task.kind == 'map' else task.number}"
+    return f"{task.kind} {job.inputs[task.number] if job and task.kind == 'map' else task.number}"
 
 
-def labels_of(job: Job, lines: Mapping[str, Sequence[Marker]]) -> Iterator[tuple[int, Label]]:
+def labels_of(
+    events: Iterable[Event],
+    coordinators: Collection[str],
+    job: Shape | None,
+    lines: Mapping[str, Sequence[Marker]],
+) -> Iterator[tuple[int, Label]]:
     """Yield the number and the label of each message. `lines` has the calls of each worker."""
     times = {worker: [each.now for each in own] for worker, own in lines.items()}
     begins = {w: [each.now for each in own if each.event == "begin"] for w, own in lines.items()}
     previous: dict[tuple[str, str, str], tuple[object, float]] = {}
     senders: set[str] = set()
-    for event in job.cluster.trace.events:
+    for event in events:
         if event.kind != "send" or (message := event.message) is None or message.type == "error":
             continue
         if label := _provided_label(message, job):
@@ -65,12 +77,12 @@ def labels_of(job: Job, lines: Mapping[str, Sequence[Marker]]) -> Iterator[tuple
             yield message.number, replace(label, is_routine=False) if is_first else label
             continue
         fields, now = fields_of(message), event.now / 1e6
-        text = _text(message.type, fields, job.inputs)
+        text = _text(message.type, fields, job.inputs if job else ())
         summary = text, [each for each in fields.values() if isinstance(each, bool)]
         route = message.src, message.dest, message.type
         last_summary, last_sent = previous.get(route, (None, 0.0))
         previous[route] = summary, now
-        if is_to_worker := message.src == job.coordinator.id:
+        if is_to_worker := message.src in coordinators:
             has_reason = _has_between(begins.get(message.dest, []), now, now + _REACTION)
         else:
             has_reason = _has_between(times.get(message.src, []), last_sent, now)
@@ -79,7 +91,7 @@ def labels_of(job: Job, lines: Mapping[str, Sequence[Marker]]) -> Iterator[tuple
         yield message.number, Label(text, detail, "ok" if is_to_worker else "request", is_poll)
 
 
-def _provided_label(message: Message, job: Job) -> Label | None:
+def _provided_label(message: Message, job: Shape | None) -> Label | None:
     if task := task_in(message, job):
         name = name_of(task, job)
         if message.type in ASSIGNMENTS:

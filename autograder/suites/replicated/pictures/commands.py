@@ -1,7 +1,7 @@
 """The client's request behind each log entry.
 
-A student chooses the format of the commands, so the game never shows one. It shows the request that
-has caused the entry, which it finds among the requests that the leader is handling:
+A student chooses the format of the commands, so a picture shows the request that has caused an entry.
+It finds that request among the requests that the leader is handling:
 
 1. The command contains the key and the value of exactly one of them, in any structure or text.
 2. If the format is opaque, such as Base64, the reply decides: the leader has appended exactly one
