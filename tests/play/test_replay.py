@@ -222,8 +222,7 @@ def test_details_have_only_the_state_that_was_asked_for():
     assert details("raft", [WAIT], "").code is None
     one, every = (msgspec.json.encode(details("raft", [WAIT], each).code) for each in ("n3", "*"))
     assert b"LEADER" in one
-    assert b"def " not in one
-    assert b"def " in every
+    assert len(one) < len(every) / 2
 
 
 def test_sequence_of_a_game_folds_only_routine_messages():

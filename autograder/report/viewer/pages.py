@@ -95,10 +95,12 @@ def _figure(
 ) -> str:
     drawing = build_drawing(scene, MAX_EMBEDDED_EVENTS if is_embedded else MAX_EVENTS)
     recording = observe(lab, scene)
+    log = log_of(scene, transcripts, FIGURE_LOG if is_embedded else PAGE_LOG)
+    recording.end = max(recording.end, sum(log.delay))  # a print can follow the last event
     recording.details = Details(
         drawing=drawing,
         legend=render_legend(drawing),
-        log=log_of(scene, transcripts, FIGURE_LOG if is_embedded else PAGE_LOG),
+        log=log,
         code=code_of(scene, edits, is_embedded),
         violation=violation_of(scene),
     )

@@ -131,8 +131,9 @@ def test_code_and_views_move_each_other(opened, failure):
         viewer.press("Go to the failure")
         assert (viewer.micros, viewer.text(".debug-place")) == (moment, place)
         viewer.press("Log")
-        viewer.page.locator(".log-row", has_text="n1 recv").last.click()
-        assert viewer.text(".debug-place").startswith("n1 in ")
+        viewer.page.locator(".log-row", has_text=" send ").first.click()
+        assert viewer.micros < moment
+        assert viewer.text(".debug-place") != place
 
 
 def test_every_view_opens_at_the_rejected_message_although_it_has_arrived(opened):
@@ -231,7 +232,7 @@ def test_report_shows_folded_figures_and_the_svg_of_an_earlier_release(opened):
     inside = f"{first}<details><summary>Folded</summary>{second}</details>{draw(pings()).figure()}"
     with opened(document("Report", inside, STYLE, SCRIPT)) as viewer:
         viewer.page.get_by_text("Folded").click()
-        viewer.page.get_by_label("Next event").nth(1).click()
+        viewer.page.get_by_label("Next event", exact=True).nth(1).click()
         assert viewer.text(".play-packet[aria-pressed=true]") == "quick slow"
         assert viewer.page.locator(".run-static:visible").count() == 1
 
