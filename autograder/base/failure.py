@@ -174,8 +174,8 @@ class Action(enum.Enum):
 
     Attributes:
         SENT: It sent a wrong request or reply.
-        RECEIVED: An input should have had an effect, and had none. The input is a message, the
-            test's call of a method, or a restart that should have recovered some state.
+        RECEIVED: An input had no effect, or the wrong one. The input is a message, the test's call
+            of a method, or a restart that should have recovered some state.
         RETURNED: An operation, or a method that the test called, returned a wrong result or none.
         TOLD: It notified the test of something wrong, such as a command that it applied.
         WROTE: It changed a file wrongly.

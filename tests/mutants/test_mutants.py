@@ -13,7 +13,7 @@ from autograder.base.catalog import LABS
 from autograder.base.verdict import AuditFinding
 from autograder.grading.suite_session import worker_cpu
 from autograder.grading.tests import enforced_rules
-from autograder.testing import Failure, Kind, Outcome, Rule, Verdict, suite_of
+from autograder.testing import Action, Failure, Kind, Outcome, Rejected, Rule, Verdict, suite_of
 from tests.mutants import runner
 from tests.mutants.diagnosis import misdiagnosis
 from tests.mutants.mutants import (
@@ -191,6 +191,7 @@ RETRIES = Rule("kv", "Retries", 3)
         (Failure(Kind.PROGRESS, RETRIES, at_fault="n1", files=("kv/server.py",)), "blames n1"),
         (Failure(Kind.PROGRESS, Rule("kv", "Maybe", 4)), "cites 4"),
         (Failure(Kind.UNCLASSIFIED), "cites no rule"),
+        (Failure(Kind.PROGRESS, RETRIES, rejected=(Rejected(Action.SENT, "n1", 0, 1),)), "rejects"),
         (Failure(Kind.SAFETY, RETRIES), "calls a safe mutant unsafe"),
         (Failure(Kind.ERROR, exception="AttributeError"), "crashed"),
         (Failure(Kind.PROGRESS, RETRIES, exception="AttributeError"), "crashed"),

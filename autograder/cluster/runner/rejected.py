@@ -33,7 +33,7 @@ _ACTIONS = {
 
 @dataclass(frozen=True)
 class Receipt:
-    """An input that should have had an effect: a message's first delivery, or an `ask` event."""
+    """An input that had no effect or the wrong one: a message's first delivery, or an `ask` event."""
 
     input: Message | Event
 
@@ -150,7 +150,10 @@ class EventFinder:
         return None
 
     def _index_of(self, operation: Operation) -> int | None:
-        """Find an operation by its invocation. A check may have an earlier or a renamed copy."""
+        """Find an operation in the history. A check may have an earlier or a renamed copy."""
+        for index, each in enumerate(self._history):
+            if each is operation:
+                return index
         call = operation.invoked, operation.node, operation.name, operation.args
         same = [
             index

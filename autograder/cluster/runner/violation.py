@@ -71,7 +71,7 @@ class Requirement:
 
     `rejected` is the event that the message describes, from which the debugger starts: an `Event`
     of the trace, a `Message`, an `Operation`, or a list of them with the most important first. A
-    message to the student's node from one of the test's own counts as an input that had no effect.
+    message to the student's node from one of the test's own counts as an input that it mishandled.
     The default comes from the `evidence`, or from a request that has failed. Unless it is an input,
     the first event also supplies the default `moment`.
 

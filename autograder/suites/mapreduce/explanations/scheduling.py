@@ -66,14 +66,23 @@ def early_end(run: Observations) -> Iterator[Mistake]:
         yield Mistake(req.STAYS, sentence, run.coordinator)
     if ended < math.inf and run.steps:
         is_reducing = any(step.sends("reduce_task") for step in run.steps)
-        decided = next((step.now for step in run.steps if step.sends("exit")), None)
+        dismissal = next((step for step in run.steps if step.sends("exit")), None)
+        decided = dismissal.now if dismissal else None
         if decided is not None:
             decided = max((step.now for step in run.reports(decided)), default=decided)
         for task in filter(run.snapshots.absent, run.unreported("reduce")):
             requirement = req.COMPLETE_AT_EXIT if is_reducing else req.STAYS
             sentence = exited + _although(run, (*run.unreported("map"), task)[0], ended)
             now = _repeated_report(run, task, decided or ended) or decided
-            yield Mistake(requirement, sentence, run.coordinator, (), now, (str(task.number),))
+            yield Mistake(
+                requirement,
+                sentence,
+                run.coordinator,
+                (),
+                now,
+                (str(task.number),),
+                rejected=dismissal.event if dismissal else None,
+            )
     for step, task in _false_claims(run, "exit", "reduce"):
         pending = (*run.unreported("map", step.now), task)[0]
         mistake = _wrong_reply(req.STAYS, step, _although(run, pending, step.now))
