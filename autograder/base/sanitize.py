@@ -31,6 +31,8 @@ def block(text: str, limit: int) -> str:
 
 def line(text: str, limit: int) -> str:
     """Sanitize text as `block` does, and put it on one line."""
+    if len(text) <= limit and text.isascii() and text.isprintable():  # the usual case, for speed
+        return text
     return block(text, limit).replace("\n", "⏎").replace("\t", " ")
 
 
