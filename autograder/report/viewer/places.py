@@ -13,7 +13,7 @@ from autograder.report.viewer.picture import Place, ring
 _MAX_RING, _MAX_ARC = 7, 4  # nodes of the usual size, without and with clients
 _MAX_GROUPS, _MAX_GROUP = 5, 7  # rows of a grid, and nodes in a row
 _SAMPLES = 1_000  # points of an oval
-_CROWD_MARGIN = 28  # percent, between the clients and a crowd
+_CROWD_MARGIN = 22  # percent, between the clients and a crowd
 
 
 def is_crowded(clients: Sequence[str], nodes: Sequence[str]) -> bool:
@@ -37,9 +37,9 @@ def places_of(clients: Sequence[str], nodes: Sequence[str], hub: str) -> dict[st
     elif not hub and _fits_grid([len(each) for each in groups.values()]):
         return places | _grid([*groups.values()], margin)
     else:
-        around = _oval(len(nodes) - bool(hub), aspect=1.15 if clients else 2.0)
+        around = _oval(len(nodes) - bool(hub), aspect=1.2 if clients else 2.0)
         right = [Place(50, 50, "below"), *around] if hub else around
-        right = [Place(margin + e.x * (100 - margin) // 100, e.y, "below") for e in right]
+        right = [Place(round(margin + e.x * (100 - margin) / 100), e.y, "below") for e in right]
     return places | dict(zip(nodes, right, strict=True))
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
-from typing import Any, TypeVar
+from typing import Generic, TypeVar
 
 from autograder.report.viewer.picture import Actor, Row
 
@@ -14,34 +14,36 @@ class Tracks:
     """The values of `Recording.actors` and `Recording.rows`, built from one picture after another."""
 
     def __init__(self) -> None:
-        self._actors: dict[Hashable, list[tuple[int, Actor | None]]] = {}
-        self._rows: dict[Hashable, list[tuple[int, Row | None]]] = {}
+        self._actors, self._rows = _Parts[Actor](), _Parts[Row]()
         self._last: list[Actor | Row] = []
 
     @property
     def actors(self) -> list[list[tuple[int, Actor | None]]]:
         """The track of each actor."""
-        return [*self._actors.values()]
+        return [*self._actors.tracks.values()]
 
     @property
     def rows(self) -> list[list[tuple[int, Row | None]]]:
         """The track of each row."""
-        return [*self._rows.values()]
+        return [*self._rows.tracks.values()]
 
     def draw(self, picture: Iterable[Actor | Row], now: int) -> None:
         """Add the picture of a moment."""
         if (parts := [*picture]) == self._last:
             return
         self._last = parts
-        _extend(self._actors, {p.id: p for p in parts if isinstance(p, Actor)}, now)
-        _extend(self._rows, {(p.table, p.label): p for p in parts if isinstance(p, Row)}, now)
+        self._actors.extend({p.id: p for p in parts if isinstance(p, Actor)}, now)
+        self._rows.extend({(p.table, p.label): p for p in parts if isinstance(p, Row)}, now)
 
 
-def _extend(
-    tracks: dict[Hashable, list[tuple[int, PartT | None]]], parts: dict[Any, PartT], now: int
-) -> None:
-    """Add each part that has appeared, changed or disappeared to its track."""
-    for key in tracks | parts:
-        track, part = tracks.setdefault(key, []), parts.get(key)
-        if not track or track[-1][1] != part:
-            track.append((now, part))
+class _Parts(Generic[PartT]):
+    def __init__(self) -> None:
+        self.tracks: dict[Hashable, list[tuple[int, PartT | None]]] = {}
+        self._shown: dict[Hashable, PartT] = {}
+
+    def extend(self, parts: dict[Hashable, PartT], now: int) -> None:
+        """Add each part that has appeared, changed or disappeared to its track."""
+        for key in self._shown | parts:
+            if parts.get(key) != self._shown.get(key):
+                self.tracks.setdefault(key, []).append((now, parts.get(key)))
+        self._shown = parts
