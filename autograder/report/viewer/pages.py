@@ -47,6 +47,7 @@ ASSETS = f"<style>{CSS}{STYLE}</style><script>{SCRIPT}</script>"
 
 PAGE_LOG, FIGURE_LOG = 6_000_000, 600_000  # characters of the Log, before compression
 _MAX_JSON = 1 << 27  # bytes that are read from a stored figure
+_HANDOUT = re.compile(r" in \S+\.md$")  # the end of a citation, for which the header has no room
 _RECORDING = re.compile(r'<script type="application/gzip" class="run-recording">([^<]*)</script>')
 _DRAWING = re.compile(r'<script type="application/json" class="run-data">([^<]*)</script>')
 
@@ -148,7 +149,7 @@ def _header(scene: Scene, finding: str, is_embedded: bool) -> str:
     title, tag = line(scene.title, 120), "p" if is_embedded else "h1"
     observed = render_prose(line(scene.headline, MAX_SENTENCE) or title)
     expected = render_prose(line(" ".join(scene.promise.split()), MAX_SENTENCE))
-    rule = render_prose(line(scene.rule, MAX_SENTENCE))
+    rule = render_prose(line(_HANDOUT.sub("", scene.rule), MAX_SENTENCE))
     return (
         f"<div{attributes(class_='run-header', data_command=scene.command)}>"
         f'<{tag} class="run-observed">{render_badge(scene.verdict)} <b>{observed}</b></{tag}>'

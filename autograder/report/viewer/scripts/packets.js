@@ -9,7 +9,7 @@ const VISIBLE_MS = 100; // the shortest flight that can be followed
 const CLEARANCE = 36, LANE = 8; // pixels from a disc's center, and from the middle of the link
 const CUT_AT = 0.45, FARTHEST = 0.85; // fractions of the way, for a message that the network loses and for any that has not arrived
 const MAX_LABELS = 4; // in a test's run, whose bursts would cover the stage. In a crowd, only the cursor's or the latest messages have one.
-const PINNED = [0.15, 0.75]; // the range of fractions for the message at the cursor, which must not hide behind a disc
+const CLEAR = [0.35, 0.65]; // the range of fractions in which a label covers no disc
 
 /**
  * Return the fraction of its way that a message has traveled.
@@ -63,10 +63,10 @@ export class Packets {
     const sharing = new Map();
     for (const [flight, { button, trail }] of this.drawn) {
       const route = `${flight.src} ${flight.dest}`, position = sharing.get(route) ?? 0;
-      if (!isFast(flight)) sharing.set(route, position + 1);
+      if (!isFast(flight) && (!isCrowded || labeled.has(flight))) sharing.set(route, position + 1);
       const along = this.path(/** @type {Actor["place"]} */ (places.get(flight.src)), /** @type {Actor["place"]} */ (places.get(flight.dest)), position);
       const hasEnded = !isUnderway(flight, time), traveled = progressOf(flight, time);
-      const progress = flight === pinned ? Math.min(Math.max(traveled, flight.isLost && hasEnded ? CUT_AT : PINNED[0]), PINNED[1]) : traveled;
+      const progress = pinned && labeled.has(flight) ? Math.min(Math.max(traveled, flight.isLost && hasEnded ? CUT_AT : CLEAR[0]), CLEAR[1]) : traveled;
       const isLost = flight.isLost && hasEnded && (flight.ended !== flight.sent || progress >= CUT_AT);
       const isStill = rate > 0 && !isHeld(flight, time) && (isFast(flight) || prefersStillness());
       const [x, y] = along(isStill && !isLost ? 0.5 : progress), [x1, y1] = along(0), [x2, y2] = isStill && !isLost ? along(1) : [x, y];
