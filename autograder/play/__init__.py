@@ -10,13 +10,8 @@ in_flight.py    the messages that a player can drop, hold and release
 replay.py       the entry point: a question in, a recording or a file out
 moves.py        the validation of a question's moves and options
 run.py          one run of the moves, which takes the pictures
-<<<<<<< HEAD
 prints.py       the nodes' printed output
-inspection.py   one node's fields and timers over time
-=======
-traffic.py      a recording's messages, and the rule for which of them are routine
 details.py      the Sequence, the fields and the code, which a player asks for separately
->>>>>>> c8636ce0 (wip)
 failure.py      the report of a run that has failed
 saved_test.py   the moves as a pytest test
 shared_page.py  a recording as one HTML file, without anything that reveals the code
