@@ -18,11 +18,14 @@ from autograder.course.runner.result_store import cache_key
 from autograder.course.settings.course_toml import SettingsError, read_settings
 from autograder.course.submissions.students import collect_submission
 from autograder.grading.course_points import for_practice
+from autograder.grading.grade import GradingRequest
 from autograder.grading.instructor_tests import read_sources
 from autograder.grading.tests import hidden_test_names, list_tests
 from tests.course.bytecode import reuse_bytecode
 from tests.course.classes import CONFIG, LOCK, SOLVED, SUBMISSION, environment
 from tests.course.term import COURSE, HIDDEN, VISIBLE, make_course, write
+from tests.mutants.mutants import HERE as MUTANTS
+from tests.mutants.mutants import SOLUTIONS, apply, read
 
 pytestmark = pytest.mark.usefixtures("short_lock_suite")
 
@@ -163,3 +166,18 @@ def test_grade_imports_no_tests_from_a_solution_directory(
     write(tmp_path, {"lock/grading.json": points, "lock/instructor_tests/test_a.py": "1 / 0"})
     lab = for_practice(LABS["lock"], tmp_path, run_its_tests=False).lab
     assert [(test.name, test.points) for test in list_tests(lab)] == [("test_pace", 1)]
+
+
+def test_a_hidden_tests_verdict_has_no_rejected_events(tmp_path: Path) -> None:
+    lab = make_course(tmp_path).assignment("lock")
+    root = apply(read(MUTANTS / "lock/lazy.toml"), SOLUTIONS, tmp_path / "root")
+    order = GradingRequest(root, [lab], seeds=1, sandbox="none", minimize=9)
+    script = (
+        "import sys; from autograder.grading.grade import *\n"
+        "for test in grade(GradingRequest.from_json(sys.argv[1])).labs[0].tests:\n"
+        "    print(test.name, test.failure and bool(test.failure.rejected))"
+    )
+    command = [sys.executable, "-c", script, order.to_json()]
+    variables = environment(PYTEST_ADDOPTS="-k 'second_client_waits or concealed'")
+    output = subprocess.check_output(command, env=variables, text=True).splitlines()
+    assert {"test_second_client_waits True", "test_concealed_name False"} <= {*output}
