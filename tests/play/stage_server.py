@@ -37,7 +37,8 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         head = '<meta charset="utf-8"><meta name="viewport" content="width=device-width">'
         head += "<title>Stage</title>"
-        style = f"<style>:root {{ color-scheme: light dark }} body {{ margin: 0 }} {scripts.style()}</style>"
+        style = "<style>:root { color-scheme: light dark } body { margin: 0 }"
+        style += f"{scripts.style()}</style>"
         script = f'<script type="module">{scripts.script(PLAYER)}{HOST}</script>'
         page = f'<!doctype html><html lang="en">{head}{style}<main aria-busy="true"></main>{script}'
         self.reply("text/html", page.encode())
