@@ -187,15 +187,17 @@ def _failure_is_drawn_and_repeated(tab):
     assert tab.text("#details .observed") == observed
 
     frame = page.locator("#details iframe")
-    frame.content_frame.locator(".run-live svg").first.wait_for()
+    frame.content_frame.locator(".run-viewer[data-live]").wait_for()
     assert "pytest" not in tab.text("#details") + frame.content_frame.locator("body").inner_text()
     _failure_fits_a_laptop(tab)
     tab.click("server.py")
     tab.click("Step through")
     assert round(frame.bounding_box()["width"]) == page.viewport_size["width"]
-    frame.content_frame.locator(".run-ran button").click()
+    frame.content_frame.get_by_text("changed since this test passed").wait_for()
+    assert "pytest" not in frame.content_frame.locator("body").inner_text()
+    frame.content_frame.get_by_role("button", name="Edit", exact=True).click()
     page.get_by_role("textbox", name=CLERK).wait_for()
-    assert "self._node.call(" in tab.cursor_line()
+    assert "return  #" in tab.cursor_line()
     assert page.locator(".full-window").count() == 0
 
 
@@ -209,9 +211,7 @@ def _failure_fits_a_laptop(tab):
     assert tab.text("#details").startswith("This test passed before this edit:")
     assert page.locator("#details").evaluate("pane => pane.scrollHeight <= pane.clientHeight")
     frame = page.wait_for_selector("#details iframe").content_frame()
-    frame.wait_for_function(
-        "document.querySelector('.here').getBoundingClientRect().y < innerHeight"
-    )
+    assert frame.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
 
 def _run_is_stopped(tab):
@@ -229,7 +229,7 @@ def _reload_restores_results(tab):
     tab.show("tests")
     assert "This result is old" in tab.text("#details")
     assert "expected Maybe" in tab.text("#details .observed")
-    assert "Repeat the seed to see the diagram again." in tab.text("#details")
+    assert "Step through" in tab.text("#actions"), "the page was not saved"
 
 
 @pytest.mark.nightly
@@ -250,9 +250,11 @@ def test_debugging_without_a_terminal(session):
     assert not re.search(r"<0>|pytest| --\w", shown)
     tab.page.locator("#details").evaluate("(pane) => pane.scrollTo(0, pane.scrollHeight)")
     assert all(each.evaluate(IS_IN_VIEW) for each in tab.page.locator("#actions button").all())
-    tab.run("Whole log")
-    tab.page.locator("dialog iframe").content_frame.get_by_text("<0>").wait_for()
-    tab.click("Close")
+    tab.click("Step through")
+    frame = tab.page.locator("#details iframe").content_frame
+    frame.get_by_role("button", name="Log", exact=True).click()
+    frame.get_by_text("<299>").first.wait_for()
+    tab.click("Back to the code")
     tab.run("Read the test")
     tab.page.locator("dialog .cm-line", has_text="async def test_echo(").wait_for()
 
