@@ -50,13 +50,12 @@ _TERMINAL_ADVICE = re.compile(r"; pytest -s shows them| \(pytest -s usually rais
 _LOGGED_PROBLEM = re.compile(r" *[\d.]+ s +\S+ +(?:error|warning):(.*)")  # a line of output
 # The workspace shows the failure's fields itself, and has no terminal for their command.
 _BESIDE_EDITOR = ".run-expected button, .run-rest { display: none !important; }"
-# Until it fills the window, a failure's viewer has room only for its picture.
+# Until it fills the window, a failure's viewer has room only for a few rows of one view.
 _PREVIEW = """
 body:not(.fills-window) {
-  --viewer-height: 100vh;
-  .run-header, .play-code, .play-fields { display: none !important; }
-  .run-panes, .play.is-run, .play-pictures { height: 100vh; overflow: auto; }
-  .play.is-run .play-view { flex: 1 1 0; height: auto; min-height: 0; }
+  .run-header, .play-views, .play-code, .play-fields, .run-detail, .run-below { display: none !important; }
+  .run-viewer, .play-view { height: 100vh !important; min-height: 0 !important; }
+  .play-pictures { padding: 0 !important; }
 }
 """
 _NO_DEBUGGER = (

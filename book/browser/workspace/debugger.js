@@ -15,7 +15,7 @@ export async function showDebugger({ name, seed, plan = "", code }) {
     if (kind === "text") status = text;
     if (kind !== "page") return;
     const frame = Object.assign(diagramFrame(name, text, { hasEditor: true }), { className: "" });
-    openDialog(isCurrent ? name : `${name}, on the same seed with your current code`, [frame]).classList.add("debugger");
+    openDialog(isCurrent ? "Debugger" : "The same seed with your current code", [frame]).classList.add("debugger");
   };
   let status = "Ready.";
   if (await callPython("run_tests", [request, allFiles()], "Repeating the run to record it…", onMessage)) setStatus(status);

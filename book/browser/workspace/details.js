@@ -75,7 +75,7 @@ function diagram(result) {
   const { name, diagram: html, minimized, recorded } = result;
   const toggle = recorded ? button("Step through", () => setFullWindow(box, !box.matches(".full-window"))) : stepButton(result);
   const title = element("h4", "", `${name}${minimized ? ", minimized" : ""}`);
-  const box = element("div", "diagram", element("div", "diagram-bar", title, toggle), diagramFrame(name, html, { hasEditor: true }));
+  const box = element("div", "diagram", element("div", "diagram-bar", title, toggle), diagramFrame(name, html, { hasEditor: true, view: "Sequence" }));
   return box;
 }
 

@@ -46,6 +46,7 @@ async function start(figure) {
   partOf(figure, ".run-panes").replaceChildren(screen.element);
   figure.dataset.live = "";
   addButtons(partOf(figure, ".run-header"));
+  screen.tabs.chosen = document.body.dataset.view ?? screen.tabs.chosen; // a small frame asks for the Sequence
   screen.showRun(recording);
   if (!figure.matches(".run-main > :only-child")) return;
   // The keys work before anything has the focus.

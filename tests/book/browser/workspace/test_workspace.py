@@ -211,7 +211,9 @@ def _failure_fits_a_laptop(tab):
     assert tab.text("#details").startswith("This test passed before this edit:")
     assert page.locator("#details").evaluate("pane => pane.scrollHeight <= pane.clientHeight")
     frame = page.wait_for_selector("#details iframe").content_frame()
-    assert frame.evaluate("document.documentElement.scrollHeight <= innerHeight")
+    frame.wait_for_function(
+        "document.querySelector('.here').getBoundingClientRect().y < innerHeight"
+    )
 
 
 def _run_is_stopped(tab):
