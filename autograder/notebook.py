@@ -74,8 +74,8 @@ def check(
             such as "lost_reply". "own_layers" runs the group tests on your own lower layers.
         tests: Full test names, as an alternative to `part`. A cell that uses this is not graded.
             With neither `part` nor `tests`, the whole suite runs.
-        pictures: A directory in which to save a page for each failure, with every node's state at
-            every step. The diagram in the cell has room for only the last steps of a long run.
+        pictures: A directory in which to save the debugger's page of each failure. The debugger
+            in the cell has room for only the last steps of a long run.
         seed: The seed of each test's first run, such as the `--seed` of a failure.
         seeds: The number of runs per test. The default is 3, or 1 with `seed`. Long tests run a third
             as often.

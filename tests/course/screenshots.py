@@ -13,16 +13,11 @@ import pytest
 from autograder.base.catalog import REPOSITORY
 
 SCREENSHOTS = REPOSITORY / "book" / "screenshots"
-WORDS = ":is(h1, h2, .run-title, .reason, .bars tr):visible"
-# The example class's code would show parts of the reference solution.
-REMOVE_CODE = """() => {
-  const code = [...document.querySelectorAll("dt")].find(each => each.textContent === "code");
-  code?.nextElementSibling.remove();
-  code?.remove();
-}"""
-# A student's report ends at its first diagram, and a class report's screen at its content.
+WORDS = ":is(h1, h2, .run-observed, .reason, .bars tr):visible"
+# The example class's code would show parts of the reference solution, so it is hidden.
+# A student's report ends at its first failure, and a class report's screen at its content.
 STYLE = """
-.run-side, .run-more, main > :has(.run-picture) ~ * { display: none !important }
+.play-code, .play-fields, main > :has(.run-picture) ~ * { display: none !important }
 main:has(.bars) > section { min-height: 0; padding: 1em; margin: 0 -1em }
 """
 
@@ -32,15 +27,13 @@ def check_screenshot(name: str, report: Path, part: str, request: pytest.Fixture
     size, stored = {"width": 860, "height": 600}, SCREENSHOTS / f"{name}.txt"
     with request.getfixturevalue("browser").new_page(viewport=size, bypass_csp=True) as page:
         page.goto(report.as_uri())
-        page.evaluate(REMOVE_CODE)
+        if page.locator(".run-viewer").count():
+            page.wait_for_selector(".run-viewer[data-live]")
         page.add_style_tag(content=STYLE)
         element = page.locator(part)
         words = "".join(f"{text}\n" for text in element.locator(WORDS).all_text_contents())
         shown = stored.read_text(encoding="utf-8") if stored.exists() else None
         if words != shown and request.config.option.update_snapshots:
-            page.locator(".run-view").evaluate_all(
-                "all => all.map(e => e.scroll(0, e.scrollHeight))"
-            )
             element.screenshot(path=stored.with_suffix(".png"))
             stored.write_text(words, encoding="utf-8")
         else:
