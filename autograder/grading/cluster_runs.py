@@ -78,7 +78,11 @@ def run_cluster_test(item: pytest.Function) -> None:
         return
 
     def log_run(outcome: Outcome) -> None:
-        outcome = with_states(session.runner, test, outcome) if logs.saves(outcome) else outcome
+        outcome = (
+            with_states(session.runner, test, outcome, around=None)
+            if logs.saves(outcome)
+            else outcome
+        )
         command = session.command(item, outcome.seed, None)
         logs.record(item, outcome, command, minimized=False)
 

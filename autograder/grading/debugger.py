@@ -65,14 +65,14 @@ def debug(
             _require_same_run(inline, test, outcome, plan)
         if capture is not None:
             capture.suspend_global_capture(in_=True)
-        with_states(inline, test, outcome, plan, before_step=before_step)
+        with_states(inline, test, outcome, plan, before_step, around=None)
     finally:
         sys.settrace(None)
         inline.close()
 
 
 def _require_same_run(inline: Runner, test: Test, outcome: Outcome, plan: Plan | None) -> None:
-    states = with_states(inline, test, outcome, plan).states
+    states = with_states(inline, test, outcome, plan, around=None).states
     if states is None or not states.steps:
         raise NoSuchMoment(_DIFFERS)
 

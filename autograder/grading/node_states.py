@@ -61,7 +61,7 @@ class NodeStates:
     ) -> Outcome:
         """Return an outcome with its states, if it is a shown failure or an option needs them."""
         if self._printed or self._stop:
-            return with_states(runner, test, outcome, plan)
+            return with_states(runner, test, outcome, plan, around=None)
         if not _can_replay(runner, outcome):
             return outcome
         if self._records_all or (is_shown and is_worth_replaying(runner, outcome)):

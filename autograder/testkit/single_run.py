@@ -39,6 +39,6 @@ def run_test(
     runner = Runner(Settings(Path(root).resolve(), GIVEN, host, CLOCKS[host][0]))
     try:
         outcome = runner.run_once(test, seed)
-        return with_states(runner, test, outcome) if states else outcome
+        return with_states(runner, test, outcome, around=None) if states else outcome
     finally:
         runner.close()

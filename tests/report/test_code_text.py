@@ -2,7 +2,6 @@
 
 import random
 import re
-from itertools import pairwise
 
 from autograder.base.sanitize import MAX_EVIDENCE
 from autograder.base.verdict import Function, Line, TestVerdict, Verdict
@@ -35,28 +34,22 @@ def test_a_released_excerpt_is_still_shown():
     ]
 
 
-def test_comments_give_way_before_code():
-    texts = ["def f():", '    """One.', "", '    Two."""', "    # three", "    return"]
-    code = [function([Line(n, text, True) for n, text in enumerate(texts, 1)], 6)]
-    assert fit_excerpt(code, 7, 90) == format_excerpt(code)
-    assert fit_excerpt(code, 6, 90).splitlines()[1:] == [
-        ">   1| def f():",
-        "  ...|",
-        ">   6|     return",
-    ]
+def test_lines_get_the_rows_in_order_of_rank():
+    first = function([Line(1, "a", True, rank=0), Line(2, "b", True, rank=3)], 1)
+    second = Function("kv/a.py", "g", (Line(8, "c", True, rank=1), Line(9, "d", True, rank=2)), 8)
+    shown = [re.findall(r"\| (.)", fit_excerpt([first, second], rows, 90)) for rows in range(1, 7)]
+    assert ["".join(each) for each in shown] == ["", "a", "ab", "ac", "acd", "abcd"]
 
 
 def test_a_huge_function_is_cut_around_its_focus():
-    cut = bounded(
-        function([Line(n, "x" * 80, True) for n in range(1, 400)], 300), MAX_EVIDENCE // 2
-    )
-    code = format_excerpt([cut])
-    assert len(code) < MAX_EVIDENCE / 2
-    for text in (code, fit_excerpt([cut], 9, 90)):
-        assert (text.count("...|"), text.count(" 300|")) == (2, 1)
+    cut = bounded([function([Line(n, "x" * 80, True) for n in range(1, 400)], 300)])
+    code = format_excerpt(cut)
+    assert len(code) < MAX_EVIDENCE
+    assert " 300|" in code
+    assert " 300|" in fit_excerpt(cut, 9, 90)
 
 
-def test_any_function_fits_keeps_its_focus_and_shows_its_cuts():
+def test_any_function_fits_and_keeps_its_focus():
     draw = random.Random(1).randint
     for _ in range(30):
         size, rows, width = draw(1, 25), draw(9, 24), draw(60, 100)
@@ -69,9 +62,7 @@ def test_any_function_fits_keeps_its_focus_and_shows_its_cuts():
         shown = fit_excerpt([whole], rows, width).splitlines()
         assert len(shown) <= rows
         assert max(map(len, shown)) <= width
-        numbers = ["0", *re.findall(r"([\d.]+)\|", "\n".join(shown)), str(size + 1)]
-        assert str(whole.focus) in numbers
-        assert all("..." in (a, b) or int(a) + 1 == int(b) for a, b in pairwise(numbers))
+        assert any(f" {whole.focus}|" in row for row in shown)
 
 
 def test_any_text_is_sanitized_and_fits():

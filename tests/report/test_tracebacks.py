@@ -7,8 +7,8 @@ from textwrap import dedent, indent
 import msgspec
 import pytest
 
-from autograder.base.failure import Failure, Kind
-from autograder.base.verdict import TestVerdict
+from autograder.base.failure import Frame, Failure, Kind
+from autograder.base.verdict import Assignment, Function, TestVerdict
 from autograder.cluster.runner.tracebacks import sanitized_chain
 from autograder.grading.notebook.display import ResultsTable
 from autograder.report.code_text import format_excerpt
@@ -116,14 +116,17 @@ await asyncio.sleep(0.5)
 @on_both_hosts
 def test_an_exception_names_the_line_that_assigned_its_field(failed, host):
     verdict = failed(RESTORE + "self.shards[1]", host, states=True)
-    [row] = rows(verdict, "assigned")
-    assert row.startswith("self.shards was last assigned at 0.000 s in restore, app/node.py:25: ")
-    assert row.endswith("self.shards = json.loads(text)")
+    assert quoted(verdict) == ["main", "restore"]
+    assert "self.shards = json.loads(text)  <- shards = {'1': 0}" in screen(verdict)
 
 
-@pytest.mark.parametrize("body", ["self.entries[1]", "self.shards = {}\nself.shards[1]"])
-def test_an_assignment_in_init_or_in_the_failed_call_is_not_named(failed, body):
-    assert "assigned" not in failure_fields(failed(RESTORE + body, states=True))
+def test_the_assignment_in_an_older_verdict_is_shown(failed):
+    assignment = Assignment("self.shards", 0, Frame("a.py", 25, "restore", "self.shards = {}"))
+    excerpt = (Function("a.py", "", (), assignment=assignment),)
+    verdict = msgspec.structs.replace(failed("self.shards[1]"), excerpt=excerpt)
+    assert rows(verdict, "assigned") == [
+        "self.shards was last assigned at 0.000 s in restore, a.py:25: self.shards = {}"
+    ]
 
 
 @on_both_hosts

@@ -1,11 +1,11 @@
 """The lines of the student's code that a failure report quotes.
 
-The rule: take turns between the lines that led to the rejected event and the last writers of the fields
-that those lines read, each from the latest backward. Lines in functions that changed since the last
-pass go first.
+The rule: half of the rows go to the lines that led to the rejected event, and half to the last writers of
+the fields that those lines read or changed, each from the latest backward. Lines in functions that
+changed since the last pass go first.
 
-A helper that changed nothing appears only as its result, and a timer that only slept never led to an
-event. The excerpt is evidence, and blames no line.
+A helper that changed nothing therefore appears only as its result, and a timer that only slept does not
+appear at all. The excerpt is evidence, and blames no line.
 """
 
 from __future__ import annotations
@@ -22,11 +22,12 @@ from autograder.cluster.states import States
 from autograder.report.code_text import bounded, without_comments
 from autograder.report.states.edits import Edits
 from autograder.report.states.opening import Opening, owner_of
-from autograder.report.states.origins import has_effect, inputs, last_in_step, path_to
+from autograder.report.states.origins import inputs, is_getter, last_in_step, path_to
 from labs.node.hosts.control import Ending
 
 _MAX_STATEMENTS = 30  # more than any report has room for
 _MAX_FOLLOWED = 200  # statements whose values are followed
+_MAX_SOURCES = 8
 _MAX_VALUES = 200  # characters
 _MIN_WAIT = 10_000  # microseconds; a shorter one is the usual delay of the network or the disk
 
@@ -41,22 +42,23 @@ def code_excerpt(
     starts = [each.visit for each in openings if each.visit.call]
     lead = [*islice(_in_turns(*map(_leading_to, starts)), _MAX_FOLLOWED)]
     helpers = [*islice(_helpers(lead), _MAX_FOLLOWED)]
-    order = [*_in_turns(lead, _last_writers(states, [*lead, *helpers]))]
+    writers = _last_writers(states, lead, helpers)
+    telling = [each for each in lead if not _is_filler(states, each) or each in starts]
+    # A writer takes two rows, because it needs a heading.
+    order = [*_in_turns(telling[::2], telling[1::2], writers)]
     if edits is not None:
         changed = [e for e in [*order, *helpers] if e.call and edits.touch(e.call.function)]
         order = [*order[:1], *changed, *order]
-    calls: dict[execution.Function, Call] = {}  # one call of each function is quoted
-    chosen: dict[Call, dict[int, tuple[int, Visit]]] = {}
+    places: dict[tuple[str, int], Visit] = {}  # a line is quoted once
+    chosen: dict[Call, list[tuple[int, Visit]]] = {e.call: [] for e in [*lead, *writers] if e.call}
     for visit in order:
-        call, count = visit.call, sum(map(len, chosen.values()))
-        if call and calls.setdefault(call.function, call) is call and count < _MAX_STATEMENTS:
-            chosen.setdefault(call, {}).setdefault(visit.first, (count, visit))
+        place = visit.call and (visit.call.function.file, visit.first)
+        if visit.call and place and place not in places and len(places) < _MAX_STATEMENTS:
+            chosen.setdefault(visit.call, []).append((len(places), visit))
+            places[place] = visit
     remarks = {each.visit: each.remark for each in openings}
     return bounded(
-        [
-            _quote(states, call, [*each.values()], remarks, operations)
-            for call, each in chosen.items()
-        ]
+        [_quote(states, call, each, remarks, operations) for call, each in chosen.items() if each]
     )
 
 
@@ -65,20 +67,37 @@ def _in_turns(*sequences: Iterable[Visit]) -> Iterator[Visit]:
 
 
 def _leading_to(start: Visit) -> Iterator[Visit]:
-    """Yield the lines that led to a statement, in its call and then in the calls that made it."""
-    for frame in start.stack():
-        for visit in path_to(frame):
-            yield visit
-            if visit is not frame or frame is start:
-                yield from _effects_of_callees(visit)
+    """Yield the lines that led to a statement, in turn from each call on its stack and from its source.
+
+    The calls that have only passed the value on come last.
+    """
+    sources = [*map(path_to, islice(_sources(start), _MAX_SOURCES))][::-1]
+    calls = [*map(path_to, islice(start.stack(), _MAX_FOLLOWED)), *sources[:1]]
+    return chain(_in_turns(*calls), *sources[1:])
 
 
-def _effects_of_callees(visit: Visit) -> Iterator[Visit]:
-    """Yield the statements with an effect in the functions that a statement has called."""
-    for call in _nested(visit):
-        for inner in reversed(call.visits):
-            yield from [inner] * has_effect(inner)
-            yield from _effects_of_callees(inner) if not inner.raw.resumes else ()
+def _sources(visit: Visit) -> Iterator[Visit]:
+    """Yield the statement in another call that produced a statement's value, then its source, and so on.
+
+    It is a function's `return` or `raise`, or the statement that ended a wait.
+    """
+    used = {visit}
+    for each in path_to(visit):
+        whole = each.whole()
+        results = (call.result or call.visits[-1] for call in _nested(each) if not is_getter(call))
+        found = [e for e in results if e.ending is Ending.RAISED or e.result not in ("", "None")]
+        is_used = not used.isdisjoint(whole)
+        source = found[0] if found and is_used else each.waker
+        if isinstance(source, Visit):
+            yield source
+            yield from _sources(source)
+            return
+        if is_used:
+            used.update(e.origin for e in whole[0].read if isinstance(e.origin, Visit))
+
+
+def _is_filler(states: States, visit: Visit) -> bool:
+    return "".join(states.execution.source(visit)).strip() in ("try:", "pass", "while True:")
 
 
 def _helpers(visits: Iterable[Visit]) -> Iterator[Visit]:
@@ -93,18 +112,42 @@ def _nested(visit: Visit) -> list[Call]:
     return [call for part in visit.whole() for call in part.callees if call.is_nested][::-1]
 
 
-def _last_writers(states: States, visits: Sequence[Visit]) -> Iterator[Visit]:
-    """Yield the statements that last changed what some others read, each followed by its caller.
+def _last_writers(states: States, lead: list[Visit], helpers: list[Visit]) -> list[Visit]:
+    """Return the helpers' changes, and the statements that last changed what any of the lines read."""
+    origins = {each.origin for visit in [*lead, *helpers] for each in inputs(visit)}
+    writers = {
+        _responsible(each)
+        for each in origins.union(helpers)
+        if isinstance(each, Visit) and each.raw.changed
+        if not _is_first_value(states, each)
+    }
+    return sorted(writers.difference(lead), key=lambda each: each.order, reverse=True)
 
-    A first value says nothing, unless a restart has brought it back.
-    """
-    origins = {each.origin for visit in visits for each in inputs(visit)} - {*visits}
-    writers = [each for each in origins if isinstance(each, Visit) and each.raw.changed]
-    for writer in sorted(writers, key=lambda each: each.order, reverse=True):
-        if not states.steps[writer.step].is_start or states.is_restart(writer.step):
-            yield writer
-            if writer.call and writer.call.is_nested and writer.call.caller:
-                yield writer.call.caller
+
+def _is_first_value(states: States, visit: Visit) -> bool:
+    """Return whether a statement is in a constructor at the first start. A restart's values matter."""
+    is_init = visit.call is not None and visit.call.function.name == "__init__"
+    return is_init and states.steps[visit.step].is_start and not states.is_restart(visit.step)
+
+
+def _responsible(writer: Visit) -> Visit:
+    """Return a writer or, if its function is a setter, the line that chose the value."""
+    call = writer.call
+    return call.caller if call and call.caller and _is_setter(call) else writer
+
+
+def _is_setter(call: Call) -> bool:
+    """Return whether a call has only stored its arguments, without any decision of its own."""
+    writers = [each for each in call.visits if each.raw.changed]
+    decides = any(each.ending in (Ending.TRUE, Ending.FALSE) for each in call.visits)
+    stores_arguments = all(any(e.origin is call.cause for e in each.read) for each in writers)
+    return call.is_nested and stores_arguments and not decides
+
+
+def _changes(visit: Visit) -> list[execution.Value]:
+    """Return the changes that a statement has made, by itself or through setters."""
+    inner = (each for call in _nested(visit) if _is_setter(call) for each in call.visits)
+    return [*visit.changed, *(change for each in inner for change in each.changed)]
 
 
 def _quote(
@@ -143,10 +186,11 @@ def _quote(
 
 def _values(states: States, visit: Visit, text: str) -> str:
     """Describe a statement's effects, or else the values that it read."""
-    effects = [*_outcome(states, visit), *map(_describe_change, visit.changed)]
+    changes = _changes(visit)
+    effects = [*_outcome(states, visit), *map(_describe_change, changes)]
     effects += [f"{each.name} = {each.text}" for each in visit.bound]
     read = [f"{each.name} = {each.text}" for each in inputs(visit) if each.text]
-    is_plain = visit.changed or visit.bound or visit.ending is Ending.RETURNED
+    is_plain = changes or visit.bound or visit.ending is Ending.RETURNED
     values = "; ".join([*effects, *([] if is_plain else read)])
     stated = text.strip().replace('"', "'").replace("return ", "returned ").removeprefix("self.")
     return (

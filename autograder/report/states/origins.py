@@ -27,11 +27,16 @@ def _result(call: Call) -> Value | None:
         return Value(f"{name}()", f"raised {last.result}", last, None) if is_raised else None
     if result.result in ("", "None") and not result.read:
         return None
-    if len(call.visits) == _GETTER_VISITS and not call.visits[0].bound:
+    if is_getter(call):
         passed = inputs(result)
         is_same = len(passed) == 1 and passed[0].text == result.result and passed[0].origin
         return Value(name, result.result, passed[0].origin if is_same else result, None)
     return Value(f"{name}()", result.result, result, None)
+
+
+def is_getter(call: Call) -> bool:
+    """Return whether a call has only a `return` and no argument, as a property has."""
+    return len(call.visits) == _GETTER_VISITS and bool(call.result) and not call.visits[0].raw.bound
 
 
 def path_to(visit: Visit) -> list[Visit]:
