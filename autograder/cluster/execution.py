@@ -40,20 +40,6 @@ class Function(NamedTuple):
     last: int
 
 
-class FileUse(NamedTuple):
-    """An operation on a node's disk or on a shared file, at a time in microseconds."""
-
-    time: int
-    verb: str
-    name: str
-    visit: Visit
-
-    @property
-    def is_write(self) -> bool:
-        """Whether it changes the contents under its name."""
-        return self.verb not in ("read", "names", "fsync", "sync", "lock", "unlock")
-
-
 @dataclass(eq=False, slots=True)
 class Call:
     """One call of a function.
@@ -204,16 +190,16 @@ class Execution:
         senders: The statement or step that sent each message, by its number.
         receivers: The first statement that each delivery of a message ran, or else its step.
         responders: The statement that ended each operation, by its index in the history.
-        told: The time and the statement of each notification to the test.
-        file_uses: The file operations, in order.
+        actors: The statement behind each notification and file operation, by its index in the trace.
+        disk_uses: The verb and the statement of each disk operation, in order.
     """
 
     files: dict[str, control.SourceFile] = field(default_factory=dict)
     senders: dict[int, Visit] = field(default_factory=dict)
     receivers: dict[int, list[Visit]] = field(default_factory=dict)
     responders: dict[int, Visit] = field(default_factory=dict)
-    told: list[tuple[int, Visit]] = field(default_factory=list)
-    file_uses: list[FileUse] = field(default_factory=list)
+    actors: dict[int, Visit] = field(default_factory=dict)
+    disk_uses: list[tuple[str, Visit]] = field(default_factory=list)
 
     def source(self, visit: Visit) -> list[str]:
         """Return the lines of a statement."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import itertools
 import os
 from collections import deque
 from collections.abc import Sequence
@@ -11,7 +12,7 @@ from typing import TypeVar
 
 from autograder.base.catalog import given_file, own_files
 from autograder.base.sanitize import line
-from autograder.cluster.execution import MAX_TEXT, Call, FileUse, Function, Origin, Visit
+from autograder.cluster.execution import MAX_TEXT, Call, Function, Origin, Visit
 from autograder.cluster.states import States
 from autograder.cluster.trace import Event
 from labs.node.hosts import control
@@ -39,6 +40,7 @@ class ExecutionLog:
 
     def __init__(self, states: States) -> None:
         self._states, self._execution = states, states.execution
+        self._event_numbers = itertools.count()
         self._processes: dict[str, _Process] = {}
         self._visits, self._function = 0, functools.lru_cache(_MAX_CACHED)(_function)
 
@@ -81,17 +83,19 @@ class ExecutionLog:
 
     def watch(self, event: Event) -> None:
         """Link an event of the trace to the statement that has caused it."""
+        index = next(self._event_numbers)
         if (process := self._processes.get(event.node)) is None:
             return
         if event.kind == "send" and event.message and process.senders:
             sender = self._execution.senders[event.message.number] = process.senders.popleft()
             sender.sent = _extended(sender.sent, event.message.number)
         elif event.kind == "told" and process.tellers:
-            self._execution.told.append((event.now, process.tellers.popleft()))
+            self._execution.actors[index] = process.tellers.popleft()
         elif event.kind in ("disk", "file") and event.access and process.waiter:
-            verb = event.access.event.rpartition(".")[2]
-            name = line(event.access.target or event.access.path, MAX_TEXT)
-            self._execution.file_uses.append(FileUse(event.now, verb, name, process.waiter))
+            self._execution.actors[index] = process.waiter
+            if event.kind == "disk":
+                verb = event.access.event.removeprefix("disk.")
+                self._execution.disk_uses.append((verb, process.waiter))
 
     def note_input(self, index: int) -> None:
         """Record that a step receives its messages. No statement has handled them yet."""

@@ -87,19 +87,22 @@ def _select(
 
     `size` measures a line of a function, or for None its title.
     """
-    kept: dict[int, set[Line]] = {}
-    lines = [(index, each) for index, function in enumerate(functions) for each in function.lines]
-    lines.sort(key=lambda e: (e[1].rank, e[0], abs(e[1].number - functions[e[0]].focus)))
-    for index, each in lines:
+    kept: dict[int, list[int]] = {}
+    order = sorted(
+        (each.rank, index, abs(each.number - function.focus), position)
+        for index, function in enumerate(functions)
+        for position, each in enumerate(function.lines)
+    )
+    for _, index, _, position in order:
         function = functions[index]
-        needed = size(function, each) + (0 if index in kept else size(function, None))
+        needed = size(function, function.lines[position])
+        needed += 0 if index in kept else size(function, None)
         if needed <= room:
             room -= needed
-            kept.setdefault(index, set()).add(each)
+            kept.setdefault(index, []).append(position)
     return tuple(
-        replace(function, lines=tuple(each for each in function.lines if each in kept[index]))
-        for index, function in enumerate(functions)
-        if index in kept
+        replace(functions[index], lines=tuple(functions[index].lines[n] for n in sorted(positions)))
+        for index, positions in sorted(kept.items())
     )
 
 

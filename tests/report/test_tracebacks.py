@@ -7,7 +7,7 @@ from textwrap import dedent, indent
 import msgspec
 import pytest
 
-from autograder.base.failure import Frame, Failure, Kind
+from autograder.base.failure import Failure, Frame, Kind
 from autograder.base.verdict import Assignment, Function, TestVerdict
 from autograder.cluster.runner.tracebacks import sanitized_chain
 from autograder.grading.notebook.display import ResultsTable
@@ -130,14 +130,14 @@ def test_the_assignment_in_an_older_verdict_is_shown(failed):
 
 
 @on_both_hosts
-def test_an_exception_shows_its_callers_and_only_their_code(failed, host):
+def test_an_exception_shows_its_callers_and_their_code_first(failed, host):
     verdict = failed("self.bystander()\nindex = 2\nself.entry(index)", host, states=True)
     assert rows(verdict) == [
         "app/node.py:26 in main: self.entry(index)",
         "app/node.py:12 in entry: return self.entries[index - 1]",
         "self.entries has 1 item, and the index is 1.",
     ]
-    assert quoted(verdict) == ["entry", "main"]
+    assert quoted(verdict)[:2] == ["entry", "main"]
     table = ResultsTable("kv", [], {"test_a": 1}, {"test_a": verdict})
     notebook = table.details("test_a", {"test_a": "failed"}, {}).html
     for report in screen(verdict), format_failure(verdict, None), render_details(verdict), notebook:
@@ -234,7 +234,7 @@ def test_a_task_that_an_rpc_error_has_ended_comes_first(failed, host):
         "          (1 other exception also ended a task)",
         "observed  nothing happened",
     ]
-    assert quoted(verdict) == ["ticker", "save"]
+    assert quoted(verdict) == ["ticker", "main", "save"]
     assert (verdict.failure.kind, verdict.failure.exception) == (Kind.PROGRESS, "")
 
 
@@ -306,8 +306,8 @@ def test_a_nodes_frames_are_bounded_and_sanitized():
     assert not any(each in stored.decode() for each in ("\\u001b", "\\n", "\u202e"))
 
 
-def test_a_heartbeat_that_restarts_no_timer_is_quoted(tmp_path):
+def test_a_heartbeat_that_restarts_no_timer_is_quoted_with_the_timer(tmp_path):
     root = apply(read(HERE / "raft/heartbeats_do_not_count.toml"), SOLUTIONS, tmp_path / "root")
     test = suite_of("raft")["test_heartbeats_keep_followers_quiet"]
     verdict = verdict_of(run_test(test, root, host="inline", states=True))
-    assert quoted(verdict)[:2] == ["append_entries", "_accept_leader"]
+    assert {"append_entries", "_start_election"} <= {*quoted(verdict)}

@@ -85,7 +85,8 @@ def _sources(visit: Visit) -> Iterator[Visit]:
     for each in path_to(visit):
         whole = each.whole()
         results = (call.result or call.visits[-1] for call in _nested(each) if not is_getter(call))
-        found = [e for e in results if e.ending is Ending.RAISED or e.result not in ("", "None")]
+        keeps = bool(each.raw.bound or each.sent) or each.ending is Ending.RETURNED
+        found = [e for e in results if e.ending is Ending.RAISED or (keeps and e.result != "None")]
         is_used = not used.isdisjoint(whole)
         source = found[0] if found and is_used else each.waker
         if isinstance(source, Visit):
@@ -138,10 +139,10 @@ def _responsible(writer: Visit) -> Visit:
 
 def _is_setter(call: Call) -> bool:
     """Return whether a call has only stored its arguments, without any decision of its own."""
-    writers = [each for each in call.visits if each.raw.changed]
-    decides = any(each.ending in (Ending.TRUE, Ending.FALSE) for each in call.visits)
-    stores_arguments = all(any(e.origin is call.cause for e in each.read) for each in writers)
-    return call.is_nested and stores_arguments and not decides
+    if not call.is_nested or any(e.ending in (Ending.TRUE, Ending.FALSE) for e in call.visits):
+        return False
+    arguments = {each.text for each in call.visits[0].raw.bound}
+    return all(each.text in arguments for visit in call.visits for each in visit.raw.changed)
 
 
 def _changes(visit: Visit) -> list[execution.Value]:

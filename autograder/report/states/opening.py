@@ -15,7 +15,7 @@ from autograder.checkers.history import Operation
 from autograder.cluster.execution import Call, Visit
 from autograder.cluster.states import States
 from autograder.report.diagram_input import Scene
-from autograder.report.states.origins import has_effect, last_in_step
+from autograder.report.states.origins import has_effect, is_getter, last_in_step
 from labs.node.hosts.control import Ending
 
 MIN_REPEATS = 5  # of a statement that a stall keeps repeating
@@ -110,12 +110,9 @@ class _Finder:
                 visit, words = self._handling(event), self._sending(event)
             case Action.RETURNED:
                 return self._returning(event)
-            case Action.TOLD:
-                told = (each for time, each in execution.told if time == event.time)
-                visit, words = self._first_of(told, node), f"{node} reported it to the test"
             case _:
-                uses = (each.visit for each in execution.file_uses if each.time == event.time)
-                visit, words = self._first_of(uses, node), f"{node} changed the file"
+                index = -1 if event.event is None else event.event
+                visit, words = execution.actors.get(index), self._acting(node, index)
         return Opening(self._in_code(visit), words) if visit else None
 
     def repeating(self) -> Opening | None:
@@ -135,20 +132,14 @@ class _Finder:
         assert visit.call is not None
         remark = f"ran {times:,} times since {steps[same[-1].step].begin / 1e6:.3f} s"
         event = f"{visit.call.node} kept repeating line {visit.first}, which {remark}"
-        return Opening(_next_wait(visit), event, f"line {visit.first} {remark}")
+        return Opening(_after_reply(visit), event, f"line {visit.first} {remark}")
 
     def last_action(self) -> Opening | None:
         """Find the suspects' last step that had an input or an effect, or else their last statement."""
         steps, latest = self._states.steps, None
         for visit in filter(self._is_suspect, self._visits_until(self._moment)):
-            assert visit.call is not None
             latest = latest or visit
-            is_operation = visit.call.invocation is not None and visit.call.invocation >= 0
-            if (
-                has_effect(visit)
-                or is_operation
-                or isinstance(visit.waker or visit.call.cause, int)
-            ):
+            if _is_action(visit):
                 latest = _outermost(visit)
                 break
         if latest is None or latest.call is None:
@@ -162,6 +153,12 @@ class _Finder:
             return f"{event.node} {event.action.value} it"
         peer = f"to {message.dest}" if event.action is Action.SENT else f"from {message.src}"
         return f"{event.node} {event.action.value} {message.type} {peer}"
+
+    def _acting(self, node: str, index: int) -> str:
+        event = self._scene.events[index]
+        return (
+            f"{node} reported {event.detail}" if event.kind == "told" else f"{node}: {event.detail}"
+        )
 
     def _handling(self, event: Rejected) -> Visit | None:
         """Return the last statement that an input ran, or the one at which its handler still waits."""
@@ -208,9 +205,6 @@ class _Finder:
         """Return a statement. If none has caused an event, that is the last one of its step."""
         return visit if visit.call else _outermost(self._states.steps[visit.step].visits[-1])
 
-    def _first_of(self, visits: Iterator[Visit], node: str) -> Visit | None:
-        return next((each for each in visits if node in self._owners(each)), None)
-
     def _owners(self, visit: Visit) -> set[str]:
         node = self._states.steps[visit.step].node
         return {node, owner_of(visit.call, self._scene.operations) if visit.call else node}
@@ -237,13 +231,20 @@ def _place(visit: Visit) -> object:
     return visit.call and (visit.call.node, visit.call.function.file, visit.first)
 
 
+def _is_action(visit: Visit) -> bool:
+    """Return whether a statement has an effect or handles an input. A test's look at a property is none."""
+    assert visit.call is not None
+    is_called = not (visit.call.invocation is None or visit.call.caller or is_getter(visit.call))
+    return has_effect(visit) or is_called or isinstance(visit.waker or visit.call.cause, int)
+
+
 def _outermost(visit: Visit) -> Visit:
     """Return the last statement in a step of the handler or task that a statement belongs to."""
-    while visit.call and visit.call.is_nested and (caller := visit.call.caller):
-        if caller.step != visit.step:
-            break
-        visit = caller
-    return last_in_step(visit)
+    call = visit.call
+    while call and call.is_nested and call.caller:
+        call = call.caller.call
+    own = reversed(call.visits if call else ())
+    return last_in_step(next((each for each in own if each.order <= visit.order), visit))
 
 
 def _innermost(visit: Visit) -> Visit:
@@ -253,8 +254,10 @@ def _innermost(visit: Visit) -> Visit:
     return _innermost(waiting.visits[-1]) if waiting else visit
 
 
-def _next_wait(visit: Visit) -> Visit:
-    """Return the last statement that a call runs after the wait which follows a statement."""
+def _after_reply(visit: Visit) -> Visit:
+    """Return a statement or, if it waits for a reply, the last one that its call runs after that."""
     assert visit.call is not None
+    if visit.ending is not Ending.WAITS:
+        return visit
     later = (each for each in visit.call.visits if each.step > visit.step)
     return last_in_step(next(later, visit))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from autograder.cluster.execution import Call, FileUse, Origin, Value, Visit, index_of
+from autograder.cluster.execution import Call, Origin, Value, Visit, index_of
 from autograder.cluster.states import Field, States
 from labs.node.hosts.control import Ending
 
@@ -55,11 +55,17 @@ def path_to(visit: Visit) -> list[Visit]:
 
 
 def last_in_step(visit: Visit) -> Visit:
-    """Return the last statement that a visit's call runs in the same step."""
-    if visit.call is None:
-        return visit
-    later = visit.call.visits[index_of(visit) :]
-    return [each for each in later if each.step == visit.step][-1]
+    """Return the last statement that a visit's call runs in the same step.
+
+    A loop that begins its next iteration only to wait, as a ticker does, ends with the previous one.
+    """
+    visits = visit.call.visits if visit.call else [visit]
+    start = end = index_of(visit) if visit.call else 0
+    while end + 1 < len(visits) and visits[end + 1].step == visit.step:
+        end += 1
+    jumps = (n for n in range(end - 1, start - 1, -1) if visits[n].first > visits[n + 1].first)
+    is_idle = visits[end].ending is Ending.WAITS and not visits[end].sent
+    return visits[next(jumps, end) if is_idle else end]
 
 
 def has_effect(visit: Visit) -> bool:
@@ -73,15 +79,15 @@ def saved_by(states: States) -> Iterator[tuple[Field, Visit, Visit]]:
     The saver is the write that is nearest to the change that last gave the field this value. If the
     field never had it, it is the node's last write.
     """
-    uses: dict[str, list[FileUse]] = {}
-    for use in states.execution.file_uses:
-        uses.setdefault(states.steps[use.visit.step].node, []).append(use)
+    uses: dict[str, list[tuple[str, Visit]]] = {}
+    for use in states.execution.disk_uses:
+        uses.setdefault(states.steps[use[1].step].node, []).append(use)
     for index, step in enumerate(states.steps):
         if not states.is_restart(index):
             continue
         own, crash = uses.get(step.node, []), states.baseline(index)
-        writes = [each.visit for each in own if each.is_write and each.visit.step <= crash]
-        restored = _dependents(step.visits, {e.visit for e in own if e.visit.step == index})
+        writes = [visit for verb, visit in own if verb == "append" and visit.step <= crash]
+        restored = _dependents(step.visits, {visit for _, visit in own if visit.step == index})
         for field in step.changed if writes else ():
             version = field.version(index)
             if version is not None and version.text is not None and version.origin in restored:

@@ -31,6 +31,7 @@ MAX_SOURCE_CHARS = 200  # of one line
 MAX_VALUES = 12  # that one statement reads, and that it writes
 _LOOPS, _WITHS = (ast.For, ast.AsyncFor), (ast.With, ast.AsyncWith)
 _CONDITIONS, _CLAUSES = (ast.If, ast.While), (ast.ExceptHandler, ast.match_case)
+_AWAIT_ENDS = StopIteration, StopAsyncIteration
 _SUSPENDING = {dis.opmap["YIELD_VALUE"], dis.opmap["RESUME"]}
 _RETURNING = {code for name, code in dis.opmap.items() if name.startswith("RETURN")}
 
@@ -112,16 +113,22 @@ class Call:
         self._statement = self._lines.get(line) or self._lines[node.lineno]
         is_whole = self._statement.first == node.lineno  # or it began in a step that was not traced
         self._number = next(self._causes.numbers)
+        cause = self._causes.current if recorder.stack else self._causes.waker
         self.start: CallStart | None = CallStart(
             self._number, file, node.name, node.lineno, node.end_lineno or node.lineno,
-            self._causes.current * is_whole, bool(recorder.stack), current_invocation.get(),
+            cause * is_whole, bool(recorder.stack), current_invocation.get(),
         )  # fmt: skip
         self._bound: dict[str, int] = {}  # the statement that last bound or modified each variable
-        self._is_new, self._is_unwinding = is_whole, False
+        self._is_new, self._is_running, self._is_unwinding = is_whole, False, False
         self._returning: Visit | None = None  # the latest `return`, which a `finally` may follow
 
     def trace(self, frame: FrameType, event: str, arg: Any) -> None:
         """Record an event of `sys.settrace`."""
+        # Python 3.11 has no `call` event if a callee catches an exception from its `await` and returns.
+        if not self._is_running:
+            self._recorder.stack.append(self)
+            self._begin_visit(self._causes.waker * (not self._is_new))
+            self.visit.resumes, self._is_new, self._is_running = not self._is_new, False, True
         if event == "line":
             self._is_unwinding = False
             following = self._lines.get(frame.f_lineno, self._statement)
@@ -130,13 +137,9 @@ class Call:
                 self._leave(frame, following.first)
                 self._statement = following
                 self._enter(frame)
-        elif event == "call":
-            self._recorder.stack.append(self)
-            self._begin_visit(self._causes.waker * (not self._is_new))
-            self.visit.resumes, self._is_new = not self._is_new, False
         elif event == "return":
             self._return(frame, arg)
-        elif arg[0] is not StopIteration and arg[0] is not StopAsyncIteration:  # an await's end
+        elif event == "exception" and not any(arg[0] is each for each in _AWAIT_ENDS):
             self.visit.ending, self.visit.result = Ending.RAISED, form_of(arg[1]).name
             self._is_unwinding = True
 
@@ -184,6 +187,7 @@ class Call:
 
     def _return(self, frame: FrameType, value: object) -> None:
         stack, instruction = self._recorder.stack, frame.f_code.co_code[frame.f_lasti]
+        self._is_running = False
         while stack and stack.pop() is not self:
             pass
         if self._is_unwinding or instruction not in _SUSPENDING:

@@ -40,7 +40,7 @@ class Causes(deque[asyncio.Handle]):
         """Return a function that delivers a step's message, and makes it the cause."""
 
         def receive_as_cause(message: object) -> None:
-            self.current = next(self.numbers)
+            self.current = self.waker = next(self.numbers)
             self.inputs.append((self.current, position))
             receive(message)
 

@@ -87,7 +87,10 @@ class StateRecorder:
     def attach(self, owners: Mapping[str, object]) -> None:
         """Begin to record the fields of the node, or of the clients in its process."""
         self._tree.attach(owners)
-        self._is_attached = True
+        self._is_attached, self.causes.current = (
+            True,
+            0,
+        )  # no statement of the program starts `main`
         self._look("")
         self._renew_budget()
 

@@ -9,6 +9,7 @@ import pytest
 
 from autograder.base.failure import Kind
 from autograder.report.code_text import fit_excerpt, format_excerpt
+from autograder.report.states.edits import Edits
 from autograder.report.states.failed_run import quote_calls, summarize_state
 from autograder.testing import Requirement, run_test, suite_of
 from labs.node.hosts.statements import definitions
@@ -18,8 +19,8 @@ from tests.steps.programs import write_program
 WRONG = Requirement(None, Kind.SAFETY, "The balance is right.", "the balance")
 SLOW = Requirement(None, Kind.PROGRESS, "The call returns.")
 SOURCE = """\
-import asyncio
-from labs.node import Node
+import asyncio; from dataclasses import dataclass
+from labs.node import Message, Node
 
 class Account:
     def __init__(self, node=None):
@@ -101,6 +102,21 @@ class Server(Account, Node):
             if not n:
                 first = n
 
+    async def nag(self):
+        while True:
+            await asyncio.sleep(PAUSE)
+            self.send("nobody", Nag())
+
+    async def start_ticker(self):
+        async def ticker():
+            while True:
+                await asyncio.sleep(0.01)
+        asyncio.get_running_loop().call_soon(self.spawn, ticker())
+
+@dataclass(frozen=True)
+class Nag(Message):
+    pass
+
 PAUSE = 0.5
 """
 
@@ -109,7 +125,9 @@ PAUSE = 0.5
 def excerpt(request, tmp_path):
     (tmp_path / "app").mkdir()
     (tmp_path / "app/bank.py").write_text(SOURCE)
-    return lambda test: quote_calls(run_test(test, tmp_path, host=request.param, states=True))
+    return lambda test, edits=None: quote_calls(
+        run_test(test, tmp_path, host=request.param, states=True), edits
+    )
 
 
 def adding(*amounts, **facts):
@@ -135,23 +153,23 @@ def calling(*methods, message="wrong"):
 
 def marked(code, name):
     """Return the values of each line that ran in a quoted function."""
-    [function] = [each for each in code if f" ran {name} in " in each.heading]
+    function = next(each for each in code if f" ran {name} in " in each.heading)
     return {each.number: each.values for each in function.lines if each.ran}
 
 
-def test_a_function_is_quoted_whole_with_its_marks_and_values(excerpt):
-    code = excerpt(adding(5, -2, 1, 1))
-    assert format_excerpt(code).splitlines()[:8] == [
-        "at 4.000 s, n1 ran add in app/bank.py:9 (> marks what ran)",
+def test_a_call_is_quoted_with_its_values_and_the_last_writer_of_its_field(excerpt):
+    assert format_excerpt(excerpt(adding(-2, 1))).splitlines()[:10] == [
+        "at 2.000 s, n1 ran add in app/bank.py:12 (> marks what ran)",
         ">   8| async def add(self, amount):",
         "       ^- amount = 1",
         ">   9|     if amount < 0:",
+        "           ^- false; amount = 1",
         "   10|         self.balance = amount",
-        ">  11|     else:",
+        "   11|     else:",
         ">  12|         self.balance += amount",
-        "               ^- balance = 0 (was -1)",
+        "               ^- balance = -1 (was -2)",
+        "at 1.000 s, n1 ran add in app/bank.py:10",
     ]
-    assert code[1].heading.startswith("earlier, at 0.000 s, n1 ran __init__")
 
 
 def test_code_and_state_are_those_of_the_violation(excerpt, tmp_path):
@@ -161,30 +179,63 @@ def test_code_and_state_are_those_of_the_violation(excerpt, tmp_path):
     assert state.startswith("n1 at the violation:\n  balance = 5\n")
 
 
-def test_two_calls_are_not_merged(excerpt, tmp_path):
-    (tmp_path / "app/bank.py").write_text(SOURCE.replace("__init__", "unused"))
-    lines = marked(excerpt(calling("twice")), "sign")
-    assert lines == {58: "number = 2", 59: "", 61: "half = 1", 62: "returned 1"}
+def test_a_helper_that_changed_nothing_is_not_quoted(excerpt):
+    assert "ran sign" not in format_excerpt(excerpt(calling("twice")))
 
 
-def test_the_call_that_the_message_names_is_chosen_from_a_batch(excerpt):
-    code = excerpt(calling("batch", message="c1's store('b') failed"))
-    assert [*marked(code, "store").values()] == ["key = 'b'", "balance = 'b' (was 'a')"]
+def test_a_function_that_changed_since_the_last_pass_comes_first(excerpt):
+    code = excerpt(calling("twice"), Edits("3 passed", {"app/bank.py": [61]}))
+    assert "half = number // 2" in fit_excerpt(code, 5, 90)
 
 
-def test_a_value_from_an_earlier_iteration_is_labeled(excerpt):
-    values = [*marked(excerpt(calling("loop")), "loop").values()]
-    assert values == ["", "last of 2: n = 1", "", "earlier: first = 0"]
+def test_the_line_that_called_a_setter_is_the_writer(excerpt):
+    code = excerpt(calling("batch", "wrap"))
+    assert marked(code, "batch")[74] == "balance = 'c' (was 'b')"
+    assert "ran store" not in format_excerpt(code)
 
 
-def test_a_stall_shows_the_pauses_and_the_waiting_line(excerpt):
+def test_the_rejected_call_is_quoted_and_not_a_later_one(excerpt):
+    async def test(cluster):
+        [client] = await cluster.clients(1, "app/bank.py:Account")
+        for amount in (1, 2, 3):
+            await client.invoke("add", amount)
+        raise WRONG.broken("wrong", rejected=cluster.history[1])
+
+    assert marked(excerpt(test), "add")[12] == "balance = 3 (was 1)"
+
+
+def test_only_the_last_iteration_of_a_loop_is_marked(excerpt):
+    assert marked(excerpt(calling("loop")), "loop") == {79: "", 80: "no items"}
+
+
+def test_a_stall_shows_the_waiting_line(excerpt):
     async def test(cluster):
         node = await cluster.start("app/bank.py:Server")
         await asyncio.wait([asyncio.ensure_future(cluster.ask(node, "poll"))], timeout=5)
         raise SLOW.broken("stuck")
 
     lines = marked(excerpt(test), "poll")
-    assert (lines[17], lines[18]) == ("last of 3: PAUSE = 0.5; took 0.5 s", "waiting here")
+    assert (lines[17], lines[18]) == ("took 0.5 s; PAUSE = 0.5", "waiting here")
+
+
+def test_a_stall_says_what_kept_repeating(excerpt):
+    async def test(cluster):
+        node = await cluster.start("app/bank.py:Server")
+        await asyncio.wait([asyncio.ensure_future(cluster.ask(node, "nag"))], timeout=10.2)
+        raise SLOW.broken("stuck")
+
+    assert "bank.py:87 (line 87 ran 11 times since 5.000 s)" in format_excerpt(excerpt(test))
+
+
+def test_a_timer_that_only_slept_is_not_quoted(excerpt):
+    async def test(cluster):
+        node = await cluster.start("app/bank.py:Server")
+        await cluster.ask(node, "start_ticker")
+        await cluster.ask(node, "add", 1)
+        await asyncio.sleep(1)
+        raise WRONG.broken("wrong")
+
+    assert [each.heading.split()[-3] for each in excerpt(test)] == ["add"]
 
 
 def test_a_disk_operation_does_not_split_a_call(excerpt):
@@ -238,7 +289,10 @@ def test_an_exception_shows_the_call_that_raised_it(excerpt):
         raise WRONG.broken("wrong")
 
     for test in (adding(1, "text"), in_background):
-        assert marked(excerpt(test), "add") == {8: "amount = 'text'", 9: "raised TypeError"}
+        assert marked(excerpt(test), "add") == {
+            8: "amount = 'text'",
+            9: "raised TypeError; amount = 'text'",
+        }
     gc.collect()  # so that the failed task is not logged in a later test
 
 
@@ -281,14 +335,12 @@ def test_a_node_that_the_failure_does_not_involve_is_not_quoted(excerpt):
 
 
 @pytest.mark.slow
-def test_a_short_helper_of_the_quoted_call_is_shown_if_it_fits(tmp_path):
+def test_the_line_that_kept_a_vote_is_quoted_beside_the_refusal(tmp_path):
     root = write_program("raft", "3A.2", tmp_path, "later_term_keeps_the_vote")
     test = suite_of("raft")["test_later_term_frees_the_vote"]
     code = quote_calls(run_test(test, root, host="inline", states=True))
-    [helper] = (each for each in code if each.is_helper)
-    assert "of request_vote, n1 ran observe_term" in helper.heading
-    assert "self.log.vote(term, self.log.voted_for)" in fit_excerpt(code, 24, 100)
-    assert "ran observe_term" not in fit_excerpt(code, 10, 100)
+    assert " ran request_vote " in code[0].heading
+    assert "self.log.vote(term, self.log.voted_for)" in fit_excerpt(code, 12, 100)
 
 
 def test_a_plain_function_that_writes_files_is_shown_to_its_end(tmp_path):

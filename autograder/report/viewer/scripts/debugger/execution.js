@@ -128,7 +128,10 @@ export class Execution {
    */
   summaryOf({ visits }) {
     const { call } = visits.find((each) => each.values.some(({ role }) => role === Role.WOKEN)) ?? visits.find((each) => each.call) ?? visits[0];
-    return visits.findLast((each) => each.call === call) ?? visits[0];
+    const own = visits.filter((each) => each.call === call), last = own[own.length - 1];
+    // A ticker begins its next iteration only to wait.
+    const isIdle = last.ending === Ending.WAITS && !last.values.some(({ role }) => role === Role.SENT);
+    return (isIdle && own.findLast((each, n) => each.first > own[n + 1]?.first)) || last;
   }
 
   /** @type {(file: SourceFile, line: number) => Visit[]} */

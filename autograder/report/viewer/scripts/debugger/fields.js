@@ -71,7 +71,7 @@ export class Fields {
 
   /** @param {Field} field */
   nameOf({ path }) {
-    return path.startsWith(this.prefix) ? path.slice(this.prefix.length) : path.replace(/^\((\w+)\)$/, "$1");
+    return (path.startsWith(this.prefix) ? path.slice(this.prefix.length) : path).replace(/^\((\w+)\)/, "$1");
   }
 
   /** @type {(execution: Execution, owner: string) => HTMLElement[]} */
