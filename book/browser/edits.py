@@ -6,19 +6,10 @@ from functools import lru_cache
 
 import msgspec
 
-from autograder.grading.progress import changes
-from autograder.grading.progress.changes import Files, describe_changes, diff_lines
+from autograder.grading.progress.changes import Edit, Files
 
-_CONTEXT = 1  # unchanged lines around each changed place
 _MAX_DIFF_LINES = 40  # because each failure's result is saved
-
-
-class Edit(msgspec.Struct):
-    """The difference between a test's baseline and the tested files."""
-
-    step: str  # the name of the step that the baseline finished, or "" if it passed the test itself
-    changed: str  # the text of the field with that label, or ""
-    diff: list[str]  # empty unless the test itself has passed
+_Texts = tuple[tuple[str, str], ...]  # the name and text of each file
 
 
 class Baselines(msgspec.Struct, frozen=True):
@@ -26,34 +17,25 @@ class Baselines(msgspec.Struct, frozen=True):
 
     texts: list[str] = []
     copies: dict[str, dict[str, int]] = {}  # by test, the index of each file's text
-    steps: dict[str, str] = {}  # by test, the `Edit.step`
+    steps: dict[str, str] = {}  # by test, the `Edit.step`, or "" if the test itself has passed
 
-    def last_pass(self, test: str, files: Files) -> changes.Edit | None:
+    def last_pass(self, test: str, files: Files) -> Edit | None:
         """Return a test's baseline, if it has one, with the same files among `files`."""
         if test not in self.copies:
             return None
         step, old = self.steps[test], {name: self.texts[n] for name, n in self.copies[test].items()}
-        since = f"since step {step} passed" if step else "since this test passed"
-        return changes.Edit(old, {name: files.get(name, "") for name in old}, since, not step)
+        return Edit(old, {name: files.get(name, "") for name in old}, step, is_regression=not step)
 
-    def edit_since(self, test: str, files: Files, is_at_stub: bool) -> Edit | None:
-        """Compare a test's baseline, if it has one, with the same files among `files`."""
-        if test not in self.copies:
+    def describe_edit(self, test: str, files: Files, is_at_stub: bool) -> dict[str, object] | None:
+        """Return the `edit` of a failed test's result, or None if the test has no baseline."""
+        if (edit := self.last_pass(test, files)) is None:
             return None
-        step, copy = self.steps[test], self.copies[test]
-        versions = ((name, self.texts[index], files.get(name, "")) for name, index in copy.items())
-        names, diff = _compare(tuple(versions))
-        since = f"step {step}" if step else "this test"
-        changed = f"since {since} passed: {names}" if names and not is_at_stub else ""
-        return Edit(step, changed, [] if step else diff)
+        changed, diff = _compare((*edit.old.items(),), (*edit.new.items(),), edit.step)
+        return {"step": edit.step, "changed": "" if is_at_stub else changed, "diff": diff}
 
 
 @lru_cache(maxsize=8)  # most failures of a run have the same baseline
-def _compare(versions: tuple[tuple[str, str, str], ...]) -> tuple[str, list[str]]:
-    """Return the changed definitions and the diff, given each file's name, old text and new text."""
-    old = {name: text for name, text, _ in versions}
-    new = {name: text for name, _, text in versions}
-    diff = list(diff_lines(old, new, _CONTEXT))
-    if (omitted := len(diff) - _MAX_DIFF_LINES) > 1:
-        diff[_MAX_DIFF_LINES:] = [f"… {omitted} more lines are not shown."]
-    return describe_changes(old, new), diff
+def _compare(old: _Texts, new: _Texts, step: str) -> tuple[str, list[str]]:
+    """Return the field `changed` and a regression's diff."""
+    edit = Edit(dict(old), dict(new), step, is_regression=not step)
+    return edit.describe(), edit.quote(_MAX_DIFF_LINES) if edit.is_regression else []

@@ -42,7 +42,7 @@ from autograder.report.failure_text import split_fields
 from autograder.report.figure_files import figures_in
 from autograder.report.rule_status import cited_rule, describe_findings
 from autograder.report.summary import preference, problem_title
-from book.browser.edits import Baselines, Edit
+from book.browser.edits import Baselines
 from labs.node.hosts.virtual_loop import forbidden
 
 Send = Callable[[str, str], None]
@@ -267,11 +267,11 @@ class _Reporter:
             "diagram": figure and _preview(verdict.name, figure),
         }
 
-    def _describe_edit(self, verdict: TestVerdict) -> Edit | None:
+    def _describe_edit(self, verdict: TestVerdict) -> dict[str, object] | None:
         if verdict.verdict is not Verdict.FAIL:
             return None
         is_at_stub = bool(verdict.failure and verdict.failure.stub)
-        return self._baselines.edit_since(verdict.name, self._files, is_at_stub)
+        return self._baselines.describe_edit(verdict.name, self._files, is_at_stub)
 
     def _describe_problem(
         self, verdict: TestVerdict, fields: dict[str, str]

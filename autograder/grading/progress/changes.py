@@ -33,14 +33,22 @@ class Edit(NamedTuple):
     """The student's files at an earlier moment, and now.
 
     Attributes:
-        since: That moment, as in "since step 2 passed".
-        is_regression: Whether the failing test itself passed at that moment.
+        step: The name of the step that first passed at that moment, or "".
+        is_regression: Whether the failing test itself passed at that moment. Without this or a step,
+            the moment is the student's first run.
     """
 
     old: Files
     new: Files
-    since: str
+    step: str = ""
     is_regression: bool = False
+
+    @property
+    def since(self) -> str:
+        """The earlier moment in words, such as "since step 2 passed"."""
+        if self.is_regression:
+            return "since this test passed"
+        return f"since step {self.step} passed" if self.step else "since your first run"
 
     def describe(self) -> str:
         """Return the text of a failure's field `changed`, or "" if no definition has changed."""

@@ -214,7 +214,7 @@ class Memory:
         if is_stub(test) or not test.failure:
             return None
         if version := self.record.passes.get(test.name):
-            return self._edit(version, "since this test passed", is_regression=True)
+            return self._edit(version, is_regression=True)
         step = next((step for step in self.checklist.steps if test.name in step.tests), None)
         return self.edit_in(step) if step else None
 
@@ -223,12 +223,12 @@ class Memory:
         steps, finished = self.checklist.steps, self.record.finished
         for earlier in reversed(steps[: steps.index(step)]):
             if earlier.name in finished:
-                return self._edit(finished[earlier.name], f"since step {earlier.name} passed")
+                return self._edit(finished[earlier.name], earlier.name)
         return None
 
     def whole_edit(self) -> Edit | None:
         """Return the edit since the first run."""
-        return self._edit(self.record.first, "since your first run")
+        return self._edit(self.record.first)
 
     def save(self) -> None:
         """Store the record with the versions that it names, if the directory is writable."""
@@ -243,12 +243,12 @@ class Memory:
             self._path.parent.mkdir(exist_ok=True)
             replace_file(self._path, msgspec.json.encode(record))
 
-    def _edit(self, version: str, since: str, is_regression: bool = False) -> Edit | None:
+    def _edit(self, version: str, step: str = "", is_regression: bool = False) -> Edit | None:
         digests = self.record.versions.get(version)
         if version == self.code or digests is None:
             return None
         old = {file: self.record.texts.get(digest, "") for file, digest in digests.items()}
-        return Edit(old, self.program, since, is_regression)
+        return Edit(old, self.program, step, is_regression)
 
     def _forget_restarted_steps(self) -> None:
         """Forget a step whose stub has come back, as when the student starts over, and all later ones."""

@@ -20,7 +20,7 @@ import { count, lab } from "./lab.js";
  * @property {unknown} code The stamp.
  * @property {string} [observed]
  * @property {Problem} [problem]
- * @property {{ diff: string[] } | null} [edit] The `Edit` of `edits.py`.
+ * @property {{ diff: string[] } | null} [edit] See `describe_edit` in `edits.py`.
  * @property {string[]} [breaks]
  * @property {number | null} [cap] The highest percentage of the lab's points that a program gets if it `breaks` a guarantee.
  * @property {Record<string, string>} [findings]

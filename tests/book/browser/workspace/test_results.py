@@ -10,6 +10,7 @@ import pytest
 
 from autograder.base.catalog import GIVEN
 from autograder.grading.handout_rules import rules_in
+from autograder.grading.progress.changes import PASSED_BEFORE
 from book.browser.pack import SITE_DIRECTORY
 from tests.book.browser.workspace.test_files import FILL_STORAGE
 from tests.book.browser.workspace.test_pages import IS_IN_VIEW
@@ -237,7 +238,7 @@ def test_a_broken_test_is_shown_first_with_its_edit(tab):
     tab.page.evaluate("(each) => (records = each)", records)
     tab.run()
     shown = tab.text("#details")
-    assert shown.startswith("This test passed before this edit:")
+    assert shown.startswith(PASSED_BEFORE), "the script has a copy of the terminal's heading"
     assert ("<i>" in shown, "+ <b>0" in shown, "+ <b>19" in shown) == (True, True, False)
     tab.page.get_by_text("The rest of the edit").click()
     assert "+ <b>19" in tab.text("#details")
