@@ -10,7 +10,7 @@ from autograder.base.failure import Failure, Kind
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.grading.progress.checklist import checklist_of
 from autograder.grading.progress.memory import Memory
-from autograder.grading.progress.standing import State
+from autograder.grading.progress.standing import State, Task
 from autograder.grading.progress.walk import MAX_ROUNDS, Edited, Walk
 from tests.helpers import write_root
 
@@ -37,8 +37,8 @@ class Student:
     def next(self, *lines, checklist=CHECKLIST):
         if lines:
             self.save(*lines)
-        self.runs = []
-        self.walk = Walk(Memory(checklist, self.root), self, lambda standing: None)
+        self.runs, self.announced = [], []
+        self.walk = Walk(Memory(checklist, self.root), self, self.announced.append)
         self.standing = self.walk.run()
         return self.standing
 
@@ -148,6 +148,19 @@ def test_edit_of_an_imported_lab_makes_results_old(student):
     student.next("import kv.clerk")
     write_root(student.root, {"kv/clerk.py": "x = 1"})
     assert Memory(CHECKLIST, student.root).rounds() == 0
+
+
+def test_status_names_the_running_step_and_counts_only_its_tests(student):
+    checklist = checklist_of(LABS["raft"])  # its step 3A.6 repeats the tests of earlier steps
+    steps = {step.name: step for step in checklist.steps}
+    failing = {name: f"fails({step.tests[0]})" for name, step in steps.items()}
+    write_root(student.root, {"raft/raft.py": 'raise NotImplementedError("x is not implemented")'})
+    student.next(failing["3A.2"], checklist=checklist)
+    write_root(student.root, {"raft/raft.py": "edit"})
+    student.next(failing["3A.4"], checklist=checklist)
+    running = [each.activity for each in student.announced if each.activity.task is Task.STEP]
+    assert [*dict.fromkeys(each.step.name for each in running)] == ["3A.2", "3A.3", "3A.4"]
+    assert all(each.total == len(each.step.tests) for each in running)
 
 
 def test_lessons_are_shown_once(student):

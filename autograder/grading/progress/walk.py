@@ -10,6 +10,7 @@ Watch mode has time to spare after the answer, and uses it in `look_further`.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import takewhile
@@ -94,9 +95,10 @@ class Walk:
                         break
             elif not self._fails_everywhere(standing.progress):
                 step, index = standing.progress.step, standing.progress.index
-                if self._run(Task.REST, [self._untested(step)]):
+                if self._run(Task.REST, [(step, self._untested(step))]):
                     yield self._settle()
-                if self._run(Task.RECHECK, map(self._untested, self._steps[:index])):
+                earlier = ((each, self._untested(each)) for each in self._steps[:index])
+                if self._run(Task.RECHECK, earlier):
                     yield self._settle()
         finally:
             self._memory.save()
@@ -113,7 +115,7 @@ class Walk:
         while waiting and not self._still_fails(waiting[0]):
             later = waiting[1:] if len(self._was_open) - len(waiting) >= 2 else []
             steps = [waiting[0], *takewhile(lambda step: not self._kept_runs(step), later)]
-            self._run(Task.STEP, (batch for step in steps for batch in self._batches_of(step)))
+            self._run(Task.STEP, ((each, b) for each in steps for b in self._batches_of(each)))
             self._memory.note_finished_steps()
             if any(map(self._memory.is_open, steps)):
                 break
@@ -171,15 +173,20 @@ class Walk:
             result = self._memory.current(name)
             return not result or result.round < number
 
-        self._run(Task.SEARCH, ([*filter(is_due, step.tests)] for step in self._steps), number)
+        batches = ((step, [*filter(is_due, step.tests)]) for step in self._steps)
+        self._run(Task.SEARCH, batches, number)
 
-    def _run(self, task: Task, batches: Iterable[Sequence[str]], round: int = 0) -> bool:
+    def _run(
+        self, task: Task, batches: Iterable[tuple[Step, Sequence[str]]], round: int = 0
+    ) -> bool:
         """Run batches up to the first with a failure, and record them. Return whether any test ran."""
-        pending: set[str] = set()
+        pending: dict[str, Step] = {}  # each test, in order, and the step for which it runs
         distinct = []
-        for batch in batches:  # a test may belong to several steps
+        for step, batch in batches:  # a test may belong to several steps
             distinct.append([name for name in batch if name not in pending])
-            pending.update(batch)
+            pending |= dict.fromkeys(distinct[-1], step)
+        sizes = Counter(pending.values())
+        failing: set[Step] = set()  # no later step will run
         if not (total := len(pending)):
             return False
         job = job_for(self._memory, [*filter(None, distinct)])
@@ -190,12 +197,15 @@ class Walk:
             request = replace(request, seed=seed, seeds=SEEDS)
 
         def announce() -> None:
-            step = next((step for step in self._steps if pending.intersection(step.tests)), None)
-            if step:
-                self._announce(Activity(task, step, total - len(pending), total))
+            if (step := next(iter(pending.values()), None)) and failing <= {step}:
+                left, size = len(pending), total
+                if task is Task.STEP:  # the job may have all later steps, but rarely gets far
+                    left, size = [*pending.values()].count(step), sizes[step]
+                self._announce(Activity(task, step, size - left, size))
 
         def receive(verdict: TestVerdict, advice: Sequence[str]) -> None:
-            pending.discard(verdict.name)
+            if (step := pending.pop(verdict.name, None)) and has_failure(verdict):
+                failing.add(step)
             # An earlier test may reach a stub of the step that the student is in the middle of.
             if not (task is Task.RECHECK and is_stub(verdict)) and not self._memory.is_edited():
                 self._memory.add(verdict, advice, round)
