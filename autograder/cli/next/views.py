@@ -241,10 +241,16 @@ class Display:
             return Text("You have changed nothing yet.")
         heading = Text(wrap(f"Your changes {edit.describe() or edit.since}", width), "bold")
         lines = (
-            f"  {text}" if text[0] in " +-" else f"\n{text}"
+            _wrap_code(text, width) if text[0] in " +-" else f"\n{text}"
             for text in diff_lines(edit.old, edit.new)
         )
         return Text("\n").join([heading, _highlight_changes("\n".join(lines))])
+
+
+def _wrap_code(line: str, width: int) -> str:
+    """Indent a line of a difference. Each row of a long one has its mark, and so its color."""
+    mark, code = f"  {line[:2]:2}", line[2:]
+    return "\n".join(mark + row for row in wrap(code, width - len(mark), strict=True).split("\n"))
 
 
 def _highlight_changes(lines: str) -> Text:
