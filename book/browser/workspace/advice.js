@@ -1,7 +1,7 @@
 // Remarks that appear even if the tests pass: the last run's advice, and rules that broke in tests of other rules.
 /** @import { Result } from "./problems.js" */
 import { element } from "../dom.js";
-import { withLinks } from "./details.js";
+import { withCodeAndLinks } from "./details.js";
 
 const box = /** @type {HTMLElement} */ (document.getElementById("advice"));
 /** @type {Set<string>} */
@@ -20,6 +20,6 @@ export function showAdvice(selected, results) {
   const findings = new Map(results.flatMap((result) => Object.entries(result.findings ?? {})));
   for (const { problem } of results) findings.delete(problem?.rule?.key ?? "");
   const texts = [...[...advice].filter((text) => !visible.includes(text)), ...[...findings.values()].map((text) => `Also broken: rule ${text}`)];
-  if (box.textContent === texts.join("")) return; // an unchanged link keeps the focus
-  box.replaceChildren(...texts.map((text) => element("p", "", ...withLinks(text))));
+  if (box.textContent === texts.join("").replaceAll("`", "")) return; // an unchanged link keeps the focus
+  box.replaceChildren(...texts.map((text) => element("p", "", ...withCodeAndLinks(text))));
 }

@@ -32,6 +32,7 @@ export function withLinks(text) {
 }
 
 const withCode = (text) => text.split("`").map((part, index) => (index % 2 ? element("code", "", part) : part));
+export const withCodeAndLinks = (text) => withCode(text).flatMap((part) => (typeof part === "string" ? withLinks(part) : part));
 const field = (name, content) => element("div", "field", element("h4", "", name), content);
 const block = (text, className = "") => element("pre", className, ...withLinks(text));
 const sentence = (name, text) => text && field(name, element("p", "", ...withCode(text)));
@@ -117,7 +118,7 @@ function describeFailure(name, result, step) {
     task && frames(task.split("\n").slice(1)),
     field("Observed", element("p", "observed", ...observed.split(/(?<=\n)/).map((line) => element("span", "", ...withLinks(line))))),
     traceback && frames(traceback.split("\n")),
-    warning && field("Warning", element("p", "", ...withLinks(warning))),
+    warning && field("Warning", element("p", "", ...withCodeAndLinks(warning))),
     expected ? field("Expected", element("p", "", ...withCode(expected), " ", help)) : help,
     ...causes.filter((each) => !isLong(each)).map(([label, text]) => sentence(label, text.replaceAll("\n", "; "))),
     !functions.length && sentence("At fault", atFault),

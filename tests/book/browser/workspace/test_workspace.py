@@ -270,7 +270,9 @@ def _advice_appears_once_on_a_pass(tab):
     tab.select_line()
     tab.page.keyboard.insert_text(f"self.last_echo = 1; self.lastEcho = self.last_echo; {ECHO}")
     assert tab.run() == PASSED
-    assert "Did you mean" in tab.text("#advice")
+    assert "Did you mean last_echo?" in tab.text("#advice")
+    assert tab.page.locator("#advice code").all_inner_texts() == ["lastEcho", "last_echo"]
+    tab.page.locator("#advice button").click()
     tab.select_line()
     tab.page.keyboard.insert_text(ECHO)
     assert tab.run() == PASSED
