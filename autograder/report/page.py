@@ -36,6 +36,8 @@ _MARKED_LINE = re.compile(r"^&gt;.*", re.MULTILINE)
 # These styles are inline, because a notebook has no style sheet of ours.
 _MARK = r'<mark style="color: inherit; background-color: rgba(255, 170, 0, 0.22)">\g<0></mark>'
 _ONE_LINE = "white-space: nowrap; overflow: hidden; text-overflow: ellipsis; contain: inline-size"
+_WITHOUT_TEXT = ".run-header, .run-title, .run-finding { display: none !important; }"
+_FRAME_HEIGHT = 620  # pixels
 NAME = 120  # maximum characters in the name of a test or student
 Pictures = Mapping[tuple[str, str], str]
 
@@ -122,6 +124,19 @@ def fold(title: str, html: str, is_open: bool = False) -> str:
     """Fold HTML under a title, which is HTML too. Return "" if there is nothing to fold."""
     summary = f'<summary style="cursor: pointer">{title}</summary>'
     return html and f"<details{' open' * is_open}>{summary}{html}</details>"
+
+
+def fold_debugger(test: str, figure: str) -> str:
+    """Fold a failure's figure below its text, in a frame with only its own scripts and no network."""
+    from autograder.report.viewer.pages import figures_page  # slow to import
+
+    frame = attributes(
+        srcdoc=figures_page(test, figure, _WITHOUT_TEXT),
+        sandbox="allow-scripts",
+        title=f"Debugger for {line(test, NAME)}",
+        style=f"width: 100%; height: {_FRAME_HEIGHT}px; border: 0; resize: vertical;",
+    )
+    return fold("<b>Step through this run</b>", f"<iframe{frame}></iframe>")
 
 
 def notices(lab: LabVerdict) -> str:

@@ -53,7 +53,8 @@ _BESIDE_EDITOR = ".run-expected button, .run-rest { display: none !important; }"
 # Until it fills the window, a failure's viewer has room only for a few rows of one view.
 _PREVIEW = """
 body:not(.fills-window) {
-  .run-header, .play-views, .play-code, .play-fields, .run-detail, .run-below { display: none !important; }
+  .run-header, .play-views, .play-night, .play-code, .play-fields { display: none !important; }
+  .run-detail, .run-below { display: none !important; }
   .run-viewer, .play-view { height: 100vh !important; min-height: 0 !important; }
   .play-pictures { padding: 0 !important; }
 }

@@ -61,14 +61,18 @@ def render_results(name: str, tests: list[TestVerdict], drawings: Mapping[str, s
 
 def _render_illustrated_failure(test: TestVerdict, drawings: Mapping[str, str]) -> str:
     """Render one failure with its diagram."""
-    data = base64.b64encode(drawings[test.name].encode()).decode()
     image = attributes(
-        src=f"data:image/svg+xml;base64,{data}",
+        src=image_address(drawings[test.name]),
         alt=f"Diagram of {line(test.name, NAME)}",
         style="max-width: 100%",
     )
     heading = render_heading(test.verdict, line(test.name, NAME))
     return f'<div class="run-picture">{heading}{render_details(test)}<img{image}></div>'
+
+
+def image_address(svg: str) -> str:
+    """Return the URL that embeds an SVG."""
+    return f"data:image/svg+xml;base64,{base64.b64encode(svg.encode()).decode()}"
 
 
 def _undecided_note(tests: list[TestVerdict]) -> str:

@@ -25,12 +25,16 @@ from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.page_stamps import nbgrader_stamp, read_cells
 from autograder.course.grades.verdicts import Origin
 from autograder.course.nbgrader.converter import LabConverter, without
-from autograder.course.nbgrader.feedback_html import escape_all
+from autograder.course.nbgrader.feedback_html import escape_all, image_address
 from autograder.course.nbgrader.paths import LiteralNameConverter
-from autograder.course.nbgrader.policy import refresh_policy
+from autograder.course.nbgrader.policy import refresh_policy, results_directory
 from autograder.course.nbgrader.preprocessors import FIRST_FAILURE, Processed, Resources
 from autograder.course.stubs.guidance import encode_notebook
-from autograder.report.page import NAME
+from autograder.report.page import NAME, fold_debugger
+from autograder.report.figure_files import drawings_in, figures_in
+from autograder.report.viewer.pages import has_viewer
+from autograder.course.runner.result_store import ResultStore
+from autograder.course.submissions.students import Student
 from autograder.report.render.html import render_heading
 
 # A failure in a graded cell's output. Student text in it is escaped, so it contains no such tag.
@@ -107,6 +111,8 @@ class GiveBack(LabConverter, LiteralNameConverter, GenerateFeedback):  # type: i
         resources: Resources = super().init_single_notebook_resources(notebook_filename)
         info, ledger = resources["nbgrader"], self._ledger
         info["guidance"] = self.course_guidance()
+        if (results := results_directory(self.coursedir, self.lab.assignment)).is_dir():
+            info["figures"] = ResultStore(results).pictures(Student(info["student"], results))
         if statement := ledger.statements.get(info["student"]):
             notebook, cells = Path(notebook_filename), self._cells.get(info["student"], [])
             code = ledger.origins.get(info["student"], Origin()).files
@@ -145,12 +151,27 @@ class NameStudent(FeedbackPreprocessor):
         summary = next((cell for cell in nb.cells if FIRST_FAILURE in cell.metadata), None)
         if failure := _first_failure(nb, summary.metadata[FIRST_FAILURE] if summary else ""):
             failure = f"<p>This is the first failure. All results follow your code.</p>{failure}"
+            failure += _debugger(failure, info["figures"]) if "figures" in info else ""
             nb.cells.insert(place, _html_cell(failure))
         if summary:
             overview, _, summary.source = summary.source.rpartition("\n\n")
             nb.cells.insert(place, new_markdown_cell(overview))
         nb.cells.insert(0, _html_cell(opening))
         return nb, resources
+
+
+def _debugger(failure: str, directory: Path) -> str:
+    """Return the stored debugger for a failure's HTML, or "". The same diagram identifies the same run.
+
+    Only this page has it, because the graded notebook, which the formgrader shows, runs no scripts.
+    """
+    drawings = drawings_in(directory)
+    for (lab, test), figure in figures_in(directory).items():
+        is_named = render_heading(Verdict.FAIL, line(test, NAME)) in failure
+        svg = drawings.get((lab, test))
+        if is_named and svg and image_address(svg) in failure and has_viewer(figure):
+            return fold_debugger(test, figure)
+    return ""
 
 
 def _html_cell(html: str) -> NotebookNode:

@@ -37,7 +37,8 @@ from autograder.course.submissions.batches import Located
 from autograder.course.submissions.students import Student
 
 
-def _results(course: CourseDirectory, assignment: str) -> Path:
+def results_directory(course: CourseDirectory, assignment: str) -> Path:
+    """Return the directory with an assignment's stored verdicts and figures."""
     return Path(course.root, course.autograded_directory, RESULTS_DIR, assignment)
 
 
@@ -59,7 +60,7 @@ def open_term(course: CourseDirectory, assignment: str, gradebook: Gradebook) ->
     settings, layout = course_settings(course), partial(_submissions, course)
     arrivals = Arrivals(settings, settings.assignment(assignment), root / "results", layout=layout)
     scores = _scores(gradebook, assignment)
-    return Term(arrivals, _results(course, assignment), scores, is_grading=True)
+    return Term(arrivals, results_directory(course, assignment), scores, is_grading=True)
 
 
 def _scores(gradebook: Gradebook, assignment: str) -> Scores:
@@ -72,7 +73,7 @@ def _scores(gradebook: Gradebook, assignment: str) -> Scores:
 
 def record_grades(parent: LoggingConfigurable, course: CourseDirectory, assignment: str) -> None:
     """Record the gradebook's grades if nothing has yet, so that grading can list its changes."""
-    directory = _results(course, assignment)
+    directory = results_directory(course, assignment)
     has_policy = Policy(course_settings(course), assignment).rules.has_policy
     if directory.is_dir() and not has_policy and read_ledger(directory) is None:
         apply_policy(parent, course, assignment)
@@ -81,7 +82,7 @@ def record_grades(parent: LoggingConfigurable, course: CourseDirectory, assignme
 def remove_policy(course: CourseDirectory, assignment: str) -> None:
     """Remove the policy's effect from the gradebook, so that nbgrader finds only its own penalties."""
     with Gradebook(course.db_url, course.course_id) as gradebook:
-        restore_own_penalties(gradebook, assignment, _results(course, assignment))
+        restore_own_penalties(gradebook, assignment, results_directory(course, assignment))
 
 
 def apply_policy(parent: LoggingConfigurable, course: CourseDirectory, assignment: str) -> Ledger:
@@ -130,7 +131,7 @@ def refresh_policy(
 ) -> Ledger | None:
     """Apply the policy to a graded lab, since it or the manual points may have changed."""
     sync_due_date(course, assignment)
-    if not _results(course, assignment).is_dir():
+    if not results_directory(course, assignment).is_dir():
         return None
     require_one_policy(parent, course_settings(course), assignment)
     return apply_policy(parent, course, assignment)

@@ -15,7 +15,7 @@ from autograder.grading.course_points import with_cap
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.events import Help, StepReport
 from autograder.report.failure_text import split_fields, with_extra
-from autograder.report.page import fold, render_fields, render_problems, render_rules
+from autograder.report.page import fold, fold_debugger, render_fields, render_problems, render_rules
 from autograder.report.progress import describe_own_layers
 from autograder.report.render.html import render_prose
 from autograder.report.short_report import advice_lines
@@ -27,16 +27,12 @@ from autograder.report.summary import (
     problem_lines,
 )
 
-_FRAME_HEIGHT = 620  # of the debugger's frame, in pixels
 _COLORS = {  # for light and dark themes
     Verdict.PASS: "light-dark(#1a7a45, #4cc38a)",
     Verdict.FAIL: "light-dark(#b3261e, #ff8a80)",
     Verdict.UNKNOWN: "light-dark(#7a5a00, #e0b040)",
 }
 _CELL_STYLE = "text-align: left; vertical-align: top"
-_WITHOUT_TEXT = (
-    ".run-header, .run-title, .run-finding { display: none !important; }"  # the cell has it
-)
 _STYLE = """<style>
 div.check-results { line-height: 1.35 }
 div.check-results .run-finding { display: grid; grid-template-columns: max-content minmax(0, 1fr);
@@ -246,20 +242,13 @@ class Failure:
         return f"{self.name}\n{self.words or self.output}"
 
     def _repr_html_(self) -> str:
-        """Render the text, and fold the debugger in a frame with only its own scripts and no network."""
+        """Render the text, and fold the printed output and the debugger."""
         html = self.html or f"<pre>{escaped(self.name)}\n{escaped(self.words)}</pre>"
         if self.output:
             printed = f'<pre style="max-height: 24em; overflow: auto">{escaped(self.output)}</pre>'
             html += fold("<b>Printed output</b>", printed, is_open=not self.words)
         if self.picture:
-            from autograder.report.viewer.pages import figures_page  # slow to import
-
-            frame = attributes(
-                srcdoc=figures_page(self.name, self.picture, _WITHOUT_TEXT), sandbox="allow-scripts",
-                title=f"Debugger for {self.name}",
-                style=f"width: 100%; height: {_FRAME_HEIGHT}px; border: 0; resize: vertical;",
-            )  # fmt: skip
-            html += fold("<b>Step through this run</b>", f"<iframe{frame}></iframe>")
+            html += fold_debugger(self.name, self.picture)
         return _styled(html)
 
 

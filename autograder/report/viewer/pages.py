@@ -123,15 +123,18 @@ def _unpack(found: re.Match[str]) -> bytes:
     return zlib.decompressobj(zlib.MAX_WBITS | 16).decompress(base64.b64decode(found[1]), _MAX_JSON)
 
 
+def has_viewer(html: str) -> bool:
+    """Return whether HTML has a figure from `run_figure`."""
+    return _RECORDING.search(html) is not None
+
+
 def figures_page(title: str, inside: str, style: str = "") -> str:
     """Wrap HTML in a page with only the scripts that its figures need, each once.
 
     The figure of a hidden test or of an earlier release is a message diagram without the viewer.
     """
-    has_viewer, has_diagram = (bool(each.search(inside)) for each in (_RECORDING, _DRAWING))
-    return document(
-        title, inside, STYLE * has_viewer + style, SCRIPT * has_viewer + JS * has_diagram
-    )
+    script = SCRIPT * has_viewer(inside) + JS * bool(_DRAWING.search(inside))
+    return document(title, inside, STYLE * has_viewer(inside) + style, script)
 
 
 def replace_text(figure: str, old: str, new: str) -> str:

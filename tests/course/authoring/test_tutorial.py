@@ -42,6 +42,7 @@ def test_the_tutorial(site, tmp_path, monkeypatch, request):
     assert scores(course) == {("election", "ada"): "100.0", ("election", "bob"): "30.0"}
     feedback = (course.folder / "feedback/bob/election/election.html").read_text()
     assert all(each in feedback for each in ("30 of 100 points", "Agreement", "Diagram of test_"))
+    assert feedback.count('title="Debugger for test_') == 1
     [diagram] = course.folder.glob("autograded/**/*test_partitions*.svg")
     assert re.search(r"sender=n\d, one of", diagram.read_text())  # a repeated message that arrives
     for file in (*course.folder.glob("release/**/*.*"), *course.folder.glob("feedback/bob/**/*.*")):
