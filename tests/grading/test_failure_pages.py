@@ -15,6 +15,7 @@ from autograder.base.verdict import TestVerdict, Verdict
 from autograder.grading.progress.page_cache import MAX_PAGES, PageCache
 from tests.cli.test_next import autograder, replace
 from tests.helpers import write_root
+from tests.recordings import unpacked
 from tests.warm import run_module, run_pytest
 
 ECHO = "labs/gossip::test_echo", "--host", "inline"
@@ -46,7 +47,7 @@ def test_pytest_links_to_a_page_on_one_line(tmp_path, monkeypatch):
     output = run_pytest(*ECHO, cwd=work).stdout
     assert pages_in(work) == [page := linked_page(output)]
     assert page.parent == lab / "__pycache__"
-    assert "n1 echoed 1" in page.read_text()
+    assert all(text in unpacked(page.read_text()) for text in ("n1 echoed 1", "about to err"))
     assert "prints a link" not in run_pytest(*ECHO, "-v", cwd=work).stdout
 
 
@@ -103,7 +104,7 @@ def test_next_links_to_the_page_of_the_present_code(tmp_path):
     replace(echo, "'err'", "'fail'")
     second = linked_page(autograder(tmp_path, "next", "warm-up", code=1))
     assert first != second
-    assert second.is_file()
+    assert "this test passed" in unpacked(second.read_text())
 
 
 def test_the_cache_keeps_the_newest_pages(tmp_path):

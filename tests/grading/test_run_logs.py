@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from autograder.base.catalog import REPOSITORY
+from tests.recordings import unpacked
 from tests.warm import run_pytest as run
 
 ECHO = ("labs/gossip::test_echo", "--host", "inline")
@@ -30,7 +31,7 @@ def test_a_passing_run_is_shown_and_saved(tmp_path: Path) -> None:
     log = (tmp_path / "out" / "gossip.test_echo.1.log").read_text()
     assert shown == re.findall(r"^ +([\d.]+) n1 +print +(.*)$", log, re.MULTILINE)
     assert len(shown) == log.count(" n1     recv ") == result.stdout.count("INFO:root:hi") > 8
-    assert "Please echo" in (tmp_path / "out" / "gossip.test_echo.1.html").read_text()
+    assert "got Echo(" in unpacked((tmp_path / "out" / "gossip.test_echo.1.html").read_text())
 
 
 def test_a_failure_names_the_log_of_the_reported_run(tmp_path: Path) -> None:

@@ -1,9 +1,5 @@
 """A failure's figure: its contents, and its place in a report."""
 
-import base64
-import gzip
-import re
-
 import pytest
 from msgspec.structs import replace
 
@@ -18,6 +14,7 @@ from autograder.report.states.edits import Edits
 from autograder.report.viewer.pages import SCRIPT
 from autograder.testing import run_test
 from tests.helpers import write_root
+from tests.recordings import unpacked
 
 SOURCE = """
 from labs.node import Node
@@ -42,12 +39,6 @@ def root(tmp_path_factory):
 @pytest.fixture(scope="module")
 def outcome(root):
     return run_test(poke, root, host="inline", states=True)
-
-
-def unpacked(html):
-    """Return HTML, followed by the text of its compressed recordings."""
-    recordings = re.findall(r'class="run-recording">([^<]*)<', html)
-    return html + "".join(gzip.decompress(base64.b64decode(each)).decode() for each in recordings)
 
 
 def test_a_page_has_the_source_the_prints_and_the_edit(outcome):

@@ -29,13 +29,13 @@ from autograder.course.nbgrader.feedback_html import escape_all, image_address
 from autograder.course.nbgrader.paths import LiteralNameConverter
 from autograder.course.nbgrader.policy import refresh_policy, results_directory
 from autograder.course.nbgrader.preprocessors import FIRST_FAILURE, Processed, Resources
-from autograder.course.stubs.guidance import encode_notebook
-from autograder.report.page import NAME, fold_debugger
-from autograder.report.figure_files import drawings_in, figures_in
-from autograder.report.viewer.pages import has_viewer
 from autograder.course.runner.result_store import ResultStore
+from autograder.course.stubs.guidance import encode_notebook
 from autograder.course.submissions.students import Student
+from autograder.report.figure_files import drawings_in, figures_in
+from autograder.report.page import NAME, fold_debugger
 from autograder.report.render.html import render_heading
+from autograder.report.viewer.pages import has_viewer
 
 # A failure in a graded cell's output. Student text in it is escaped, so it contains no such tag.
 _FAILURE = re.compile(r"<section id=[^>]*>(.*?)</section>", re.DOTALL)

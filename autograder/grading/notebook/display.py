@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 from autograder.base.catalog import NO_CAP
-from autograder.base.sanitize import MAX_SENTENCE, attributes, escaped, line
+from autograder.base.sanitize import MAX_SENTENCE, escaped, line
 from autograder.base.verdict import AFTER_LOOP, LabVerdict, TestVerdict, Verdict
 from autograder.base.wording import counted
 from autograder.grading.course_points import with_cap

@@ -26,6 +26,7 @@ from tests.course.classes import LOCK, autograder
 from tests.course.classes import result_without_records as result
 from tests.course.term import VISIBLE, write
 from tests.helpers import write_root
+from tests.recordings import unpacked
 
 # A lock that excludes nobody, by a student who signs everything.
 SIGNED = """
@@ -53,7 +54,7 @@ def test_the_page_shows_a_real_failure_without_its_author(tmp_path: Path) -> Non
     write_root(tmp_path, {"submitted/zofia/lock-first/lock.py": SIGNED, "course.toml": MILESTONE})
     autograder("grade-class", "submitted", "--lab", "lock-first", cwd=tmp_path)
     results = tmp_path / "results" / "lock-first"
-    own = (results / "students" / "zofia.html").read_text("utf-8")
+    own = unpacked((results / "students" / "zofia.html").read_text("utf-8"))
     arguments = ["--lab", "lock-first", "--results", str(results.parent)]
     assert CliRunner().invoke(class_report_command, arguments).exit_code == 0
     page = (results / "class-report.html").read_text("utf-8")
@@ -63,6 +64,8 @@ def test_the_page_shows_a_real_failure_without_its_author(tmp_path: Path) -> Non
     assert "Rule 1: Mutual exclusion (1 of 1)" in page
     assert "acquired the lock" in page
     assert "Rule 2" not in page
+    assert "async def" in own
+    assert "async def" not in unpacked(page)
     assert re.search(r"<text[^>]*>[^<]*put #1", page)
 
 

@@ -23,6 +23,7 @@ from autograder.grading.notebook.events import Checks, Decided, Event
 from autograder.grading.notebook.runner import SelectionError, select_tests
 from autograder.notebook import check
 from tests.helpers import write_root
+from tests.recordings import unpacked
 from tests.steps.programs import program
 
 LAB = LABS["lock"]
@@ -72,7 +73,7 @@ def test_check_saves_a_page_with_the_state(tmp_path, monkeypatch, capsys):
         check("kv", "clients_race_on_one_key", pictures=tmp_path / "out")
     [page] = (tmp_path / "out").iterdir()
     assert f"debugger  {page}" in capsys.readouterr().out
-    assert "self.entries[request.key] =" in page.read_text("utf-8")
+    assert "self.entries[request.key] =" in unpacked(page.read_text("utf-8"))
 
 
 def test_check_prints_text_outside_a_notebook(
