@@ -102,12 +102,13 @@ def test_labels_are_at_their_arrows_and_changes_at_their_lanes() -> None:
         assert label.bottom < item.y < change.y
 
 
-def test_drawing_stored_without_states_and_changes_still_loads() -> None:
+def test_drawing_of_an_earlier_release_still_loads() -> None:
     drawing = draw(scenes.stale_read()).drawing
     stored = msgspec.json.decode(msgspec.json.encode(drawing))
-    assert "states" not in stored
-    stored["rows"] = [row[:10] for row in stored["rows"]]
-    assert msgspec.json.decode(msgspec.json.encode(stored), type=Drawing) == drawing
+    stored |= {"rows": [row[:10] for row in stored["rows"]], "states": {"steps": []}}
+    rows = [msgspec.structs.replace(row, message=-1) for row in drawing.rows]
+    loaded = msgspec.json.decode(msgspec.json.encode(stored), type=Drawing)
+    assert loaded == msgspec.structs.replace(drawing, rows=rows)
 
 
 def test_backticks_in_the_expected_line_become_code() -> None:

@@ -187,7 +187,7 @@ def test_no_attack_runs_in_the_viewer(reader: Reader, attack: str) -> None:
         for view in ("Stage", "Sequence", "Log"):
             page.get_by_role("button", name=view, exact=True).click()
             page.get_by_role("slider").press("Home")
-            page.get_by_label("Next event").evaluate(
+            page.get_by_label("Next event", exact=True).evaluate(
                 "(next) => { for (let n = 0; n < 30; n++) next.click(); }"
             )
             assert page.locator("img, iframe, script:not(.run-recording)").count() == 1

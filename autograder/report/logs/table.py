@@ -8,7 +8,8 @@ from collections.abc import Iterable, Sequence
 
 import msgspec
 
-from autograder.report.logs.rows import MAX_DETAIL, OUTPUT_KINDS, Row
+from autograder.base.sanitize import line
+from autograder.report.logs.rows import MAX_DETAIL, MAX_NAME, OUTPUT_KINDS, Row
 
 MAX_COLUMNS = 30  # further nodes share one more column
 _ROW_CHARACTERS = 40  # that a row counts besides its text
@@ -52,7 +53,7 @@ def log_table(rows: Sequence[Row], moment: int, size: int) -> LogTable:
     middle = bisect_right(rows, moment, key=lambda row: row.now)
     later = _count_fitting(rows[middle:], size // 4)
     first = middle + later - _count_fitting(reversed(rows[: middle + later]), size)
-    kept = rows[first : first + _count_fitting(rows[first:], size)]
+    kept = [*map(_sanitized, rows[first : first + _count_fitting(rows[first:], size)])]
     notice = f"{len(rows) - len(kept):,} more are only in the text file that --logs saves."
     names = sorted({row.column or row.node for row in kept} - {""}, key=_column_order)
     column = {name: min(index, MAX_COLUMNS) for index, name in enumerate(names)}
@@ -67,7 +68,7 @@ def log_table(rows: Sequence[Row], moment: int, size: int) -> LogTable:
         node=[row.node for row in kept],
         column=[column.get(row.column or row.node, -1) for row in kept],
         kind=[row.kind for row in kept],
-        text=[_shorten(row.text) for row in kept],
+        text=[row.text for row in kept],
         message=[-1 if row.message is None else row.message for row in kept],
     )
 
@@ -88,5 +89,6 @@ def _column_order(name: str) -> tuple[bool, str]:
     return is_client, re.sub(r"\d+", lambda digits: digits[0].zfill(9), name)
 
 
-def _shorten(text: str) -> str:
-    return text if len(text) <= MAX_DETAIL else f"{text[:MAX_DETAIL]}… (cut; see the text log)"
+def _sanitized(row: Row) -> Row:
+    node, kind, column = (line(name, MAX_NAME) for name in (row.node, row.kind, row.column))
+    return Row(row.now, node, kind, line(row.text, MAX_DETAIL), column, row.message)

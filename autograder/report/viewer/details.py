@@ -48,8 +48,9 @@ def violation_of(scene: Scene) -> Cursor | None:
     failure = scene.failure
     if failure and failure.rejected:
         event = failure.rejected[0]
-        return Cursor(event.time, event.node, -1 if event.message is None else event.message)
-    return Cursor(scene.moment, scene.at_fault) if scene.seen else None
+        message = -1 if event.message is None else event.message
+        return Cursor(event.time, line(event.node, MAX_SENTENCE), message)
+    return Cursor(scene.moment, line(scene.at_fault, MAX_SENTENCE)) if scene.seen else None
 
 
 def log_of(scene: Scene, transcripts: Sequence[Transcript], size: int) -> LogTable:

@@ -14,6 +14,7 @@ from statistics import median_low
 from typing import NamedTuple
 
 from autograder.base.catalog import BUILT_IN, LABS, SUITES
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.checkers import labels
 from autograder.checkers.history import Operation
 from autograder.cluster.network import MAX_DELAY
@@ -87,7 +88,8 @@ class _Observation:
             find_transmissions(events), self._scene.operations, stage.describe, notable, {}
         )
         for each in flights:
-            each.src, each.dest = self._cast.actor_at(each.src), self._cast.actor_at(each.dest)
+            names = self._cast.actor_at(each.src), self._cast.actor_at(each.dest), each.type
+            each.src, each.dest, each.type = (line(name, MAX_SENTENCE) for name in names)
         rows = self._tracks.rows
         is_low = rows and len(self._cast.members) < _MANY_ACTORS
         return Recording(

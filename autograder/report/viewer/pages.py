@@ -14,7 +14,7 @@ from collections.abc import Sequence
 
 import msgspec
 
-from autograder.base.sanitize import MAX_SENTENCE, attributes, line
+from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, line
 from autograder.cluster.transcript import Transcript
 from autograder.report.diagram_input import Scene
 from autograder.report.render.cycle import cycle_figure
@@ -154,7 +154,7 @@ def _header(scene: Scene, finding: str, is_embedded: bool) -> str:
     expected = render_prose(line(" ".join(scene.promise.split()), MAX_SENTENCE))
     rule = render_prose(line(_HANDOUT.sub("", scene.rule), MAX_SENTENCE))
     return (
-        f"<div{attributes(class_='run-header', data_command=scene.command)}>"
+        f"<div{attributes(class_='run-header', data_command=line(scene.command, MAX_EVIDENCE))}>"
         f'<{tag} class="run-observed">{render_badge(scene.verdict)} <b>{observed}</b></{tag}>'
         f'<p class="run-expected"><span>{expected}</span> <cite>{rule}</cite></p>'
         f'<div class="run-rest">{render_heading(scene.verdict, title)}{finding or render_finding(scene)}'

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from autograder.base.sanitize import line
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.wording import counted
 from autograder.checkers import labels
 from autograder.checkers.history import Operation
@@ -30,7 +30,7 @@ class PlainPicture:
     def __init__(self, cast: Cast) -> None:
         self._cast = cast
         self._pairs = sorted(cast.pairs) if len(cast.pairs) <= _MAX_LINKS else []
-        self._actors = {each.address or each.id: each for each in self._first_actors()}
+        self._actors = dict(zip(self._cast.members, self._first_actors(), strict=True))
         self._faults: dict[str, tuple[str, str]] = {}
         self._absent = cast.programs.keys() & cast.members.keys()  # until they start
         self._cuts = Counter[Link]()
@@ -88,7 +88,7 @@ class PlainPicture:
             yield Actor(
                 each.id, each.title, places[address], look=look,
                 note=note or ("scripted" if each.is_scripted else ""),
-                address="" if address == each.id else address,
+                address="" if address == each.id else line(address, MAX_SENTENCE),
                 links=[members[other].id for one, other in self._pairs if one == address],
             )  # fmt: skip
 

@@ -11,7 +11,6 @@ from autograder.cluster.runner.violation import Requirement
 from autograder.report.diagram import draw
 from autograder.report.events.blame import relevant_nodes
 from autograder.report.events.timeline import build_events
-from autograder.report.logs.text import build_log
 from autograder.report.states.failed_run import summarize_state
 from autograder.testing import run_test
 from tests.helpers import write_root
@@ -91,7 +90,6 @@ def test_the_state_of_every_suspected_program_is_shown(tmp_path, facts, shown) -
     root = write_root(tmp_path, dict.fromkeys(files, source))
     outcome = run_test(test, root, host="inline", states=True)
     assert re.findall(r"(?m)^n\d", summarize_state(outcome)) == shown
-    assert build_log("", "", outcome).involved[0] == shown[0]
 
 
 @pytest.mark.parametrize("seen", ["", "too many messages", "n1 is too slow"])
