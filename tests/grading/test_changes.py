@@ -65,5 +65,5 @@ def test_diff_has_the_place_and_no_escape_codes():
     ],
 )
 def test_an_edit_marks_its_lines_of_code_and_the_line_above_a_deletion(old, new, lines):
-    edit = Edit({"a.py": OLD}, {"a.py": OLD.replace(old, new)}, "since step 2 passed")
+    edit = Edit({"a.py": OLD}, {"a.py": OLD.replace(old, new)}, step="2")
     assert edit.marks() == ("step 2 passed", {"a.py": lines} if lines else {})
