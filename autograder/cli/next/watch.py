@@ -75,16 +75,16 @@ class Watch:
         loop.set_exception_handler(lambda loop, context: self._quit(context.get("exception")))
         self._begin()
         try:
-            await self._app.run_async(
-                lambda: self._app.create_background_task(self._follow_saves()),
-                set_exception_handler=False,
-            )
+            await self._app.run_async(self._start_following, set_exception_handler=False)
         finally:
             self._runs.close()
 
     def _begin(self) -> None:
         self._runs = Runs(self._display.checklist, self._root, self._on_standing, self._on_error)
         self._rerun()
+
+    def _start_following(self) -> None:
+        self._app.create_background_task(self._follow_saves())
 
     def _quit(self, error: Exception | None = None) -> None:
         if self._app.is_done or not self._app.is_running:
