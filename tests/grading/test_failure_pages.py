@@ -26,8 +26,8 @@ FAILURE = TestVerdict("test_a", 0, 1, Verdict.FAIL, "", "wrong", 1, "pytest a", 
 
 def write_echo(root, statement=WRONG):
     ignored = shutil.ignore_patterns("__pycache__")
-    shutil.copytree(REPOSITORY / "solutions/gossip", root / "gossip", ignore=ignored)
-    replace(root / "gossip/echo.py", RIGHT, statement)
+    shutil.copytree(REPOSITORY / "labs/gossip", root / "gossip", ignore=ignored)
+    replace(root / "gossip/echo.py", STUB, statement)
     return root / "gossip"
 
 
@@ -98,6 +98,7 @@ def test_grade_links_only_in_ones_own_labs(tmp_path):
 @pytest.mark.slow
 def test_next_links_to_the_page_of_the_present_code(tmp_path):
     echo = write_echo(tmp_path / "labs", RIGHT) / "echo.py"
+    shutil.copy(REPOSITORY / "solutions/gossip/unique_ids.py", echo.parent)
     autograder(tmp_path, "next", "warm-up")
     replace(echo, RIGHT, WRONG)
     first = linked_page(autograder(tmp_path, "next", "warm-up", code=1))

@@ -15,7 +15,6 @@ import msgspec
 
 from autograder.base.atomic_files import replace_file
 from autograder.base.verdict import TestVerdict
-from autograder.base.version import current_version
 from autograder.grading.progress.changes import Files
 
 MAX_PAGES = 10  # in one directory
@@ -49,6 +48,6 @@ class PageCache:
         return path
 
     def _path(self, test: TestVerdict) -> Path:
-        inputs = current_version(), self._program, test.command, test.evidence
+        inputs = self._program, test.command, test.evidence
         digest = hashlib.sha256(msgspec.json.encode(inputs, order="sorted")).hexdigest()
         return self._directory / f"{_PREFIX}{digest[:_DIGITS]}.html"
