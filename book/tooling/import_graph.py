@@ -173,8 +173,10 @@ def string_literals(tree: ast.Module) -> set[str]:
 
 @functools.cache
 def data_in(folder: Path) -> frozenset[Path]:
-    """Return the data files in a directory."""
-    return frozenset(filter(is_data, folder.iterdir()))
+    """Return the data files in a directory, with the scripts and style sheets one level below it."""
+    nested = [*folder.glob("*/*.js"), *folder.glob("*/*.css")]
+    own = (path for path in nested if not path.with_name("__init__.py").exists())
+    return frozenset(filter(is_data, [*folder.iterdir(), *own]))
 
 
 def is_data(path: Path) -> bool:
