@@ -9,13 +9,13 @@ import msgspec
 
 from autograder.base.verdict import TestVerdict
 from autograder.cluster.runner.outcome import Outcome
-from autograder.report.diagram import Scene, draw
+from autograder.report.diagram import Diagram, Scene, draw
 from autograder.report.events.lanes import readable_names
 from autograder.report.figure_files import save_file
 from autograder.report.page import render_details, with_details
 from autograder.report.render.diagram_data import MAX_EMBEDDED_EVENTS
 from autograder.report.states.edits import Edits
-from autograder.report.viewer.pages import run_figure, run_page
+from autograder.report.viewer.pages import drawing_in, run_figure, run_page
 
 
 def outcome_scene(title: str, command: str, outcome: Outcome) -> Scene:
@@ -85,7 +85,6 @@ def save_figure(
     would reveal more of its script, and a program could print whatever it receives.
     """
     scene, described = failure_scene(verdict, outcome), _stateless(verdict, outcome)
-    diagram = draw(replace(scene, states=None), MAX_EMBEDDED_EVENTS)
     if verdict.command:
         figure = run_figure(
             lab,
@@ -96,9 +95,11 @@ def save_figure(
             is_whole=is_whole,
         )
     else:
+        diagram = draw(replace(scene, states=None), MAX_EMBEDDED_EVENTS)
         figure = with_details(diagram.figure(), described)
     save_file(folder, lab, verdict.name, figure)
-    save_file(folder, lab, verdict.name, diagram.svg(words=False), "svg")
+    if drawing := drawing_in(figure):  # which is faster than building it again
+        save_file(folder, lab, verdict.name, Diagram(scene, drawing).svg(words=False), "svg")
 
 
 def _stateless(verdict: TestVerdict, outcome: Outcome) -> TestVerdict:

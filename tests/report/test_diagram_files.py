@@ -60,6 +60,7 @@ def test_a_stored_figure_does_not_name_the_graders_directory(root, outcome, tmp_
     figure = unpacked(figures_in(tmp_path)["app", "test_poke"])
     assert f"printed by {DISPLAY_DIR}/app/node.py" in figure
     assert str(root) not in figure
+    assert (tmp_path / "app.test_poke.svg").read_text().startswith("<svg")
     assert read_drawing(tmp_path / "app.test_poke.html")
 
 

@@ -11,6 +11,7 @@ checklist.py        the steps that a student's course asks for
 unwritten.py        finds the remaining stubs and the unused names
 memory.py           the disposable record of the results, and of the code that passed
 changes.py          compares two versions of that code
+page_cache.py       the disposable pages of the latest failures
 stages.py           finds the first unfinished step, and its stage
 pytest_run.py       applies that to a run of pytest
 walk.py             decides which tests `autograder next` runs, and in which order
