@@ -3,7 +3,7 @@
 /** @import { Details, Question, Recording } from "../../report/viewer/scripts/types.js" */
 /** @import { Questions } from "./questions.js" */
 
-const PAUSE_MS = 400; // in which a player who has selected a node in order to make a move can make it
+const PAUSE_MS = 400; // in which the next move can come first, because a replay that records state would delay it
 const ALL = "*"; // as in details.py
 const WAITING = "Replaying the game…", UNKNOWN = "The replay did not finish.";
 
@@ -44,7 +44,7 @@ export class GameDetails {
     if (subject !== undefined && !(asked?.recording === recording && covers(asked.subject, subject))) {
       this.cancel();
       const question = (this.asked = { recording, subject });
-      this.timer = window.setTimeout(() => (this.loading = this.load(question)), subject === ALL || !subject ? 0 : PAUSE_MS);
+      this.timer = window.setTimeout(() => (this.loading = this.load(question)), subject ? PAUSE_MS : 0);
     }
     this.markMissing(subject ?? "");
   }
