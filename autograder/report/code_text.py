@@ -73,7 +73,11 @@ def fit_excerpt(functions: Sequence[Function], rows: int, width: int) -> str:
 
     def layout(function: Function, each: Line | None) -> list[str]:
         if each is None:
-            return textwrap.wrap(_title(function, function.heading == functions[0].heading), width)
+            is_first = (function.heading, function.focus) == (
+                functions[0].heading,
+                functions[0].focus,
+            )
+            return textwrap.wrap(_title(function, is_first), width)
         return _rows(each, width)
 
     kept = _select(functions, rows, lambda function, each: len(layout(function, each)))

@@ -27,7 +27,8 @@ from labs.node.hosts.control import Ending
 
 _MAX_STATEMENTS = 30  # more than any report has room for
 _MAX_FOLLOWED = 200  # statements whose values are followed
-_MAX_SOURCES = 8
+_MAX_SOURCES = 12
+_NOTHING = "", "None"  # as a result
 _MAX_VALUES = 200  # characters
 _MIN_WAIT = 10_000  # microseconds; a shorter one is the usual delay of the network or the disk
 
@@ -40,7 +41,7 @@ def code_excerpt(
 ) -> tuple[Function, ...]:
     """Quote the statements that the rule selects. Each line's rank is its place in their order."""
     starts = [each.visit for each in openings if each.visit.call]
-    lead = [*islice(_in_turns(*map(_leading_to, starts)), _MAX_FOLLOWED)]
+    lead = [*islice(_in_turns(*(_leading_to(states, each) for each in starts)), _MAX_FOLLOWED)]
     helpers = [*islice(_helpers(lead), _MAX_FOLLOWED)]
     writers = _last_writers(states, lead, helpers)
     telling = [each for each in lead if not _is_filler(states, each) or each in starts]
@@ -66,32 +67,44 @@ def _in_turns(*sequences: Iterable[Visit]) -> Iterator[Visit]:
     return filter(None, chain.from_iterable(zip_longest(*sequences)))
 
 
-def _leading_to(start: Visit) -> Iterator[Visit]:
+def _leading_to(states: States, start: Visit) -> Iterator[Visit]:
     """Yield the lines that led to a statement, in turn from each call on its stack and from its source.
 
     The calls that have only passed the value on come last.
     """
-    sources = [*map(path_to, islice(_sources(start), _MAX_SOURCES))][::-1]
-    calls = [*map(path_to, islice(start.stack(), _MAX_FOLLOWED)), *sources[:1]]
+    sources = [*map(path_to, islice(_sources(states, start), _MAX_SOURCES))][::-1]
+    calls = [*map(path_to, islice(_frames(start), _MAX_FOLLOWED)), *sources[:1]]
     return chain(_in_turns(*calls), *sources[1:])
 
 
-def _sources(visit: Visit) -> Iterator[Visit]:
+def _frames(start: Visit) -> Iterator[Visit]:
+    """Yield a statement's stack, and that of the statement which started its task in the same step."""
+    for frame in start.stack():
+        yield frame
+        assert frame.call is not None
+        if not frame.call.is_nested and frame.call.visits[0].step != start.step:
+            return
+
+
+def _sources(states: States, visit: Visit, is_waker: bool = False) -> Iterator[Visit]:
     """Yield the statement in another call that produced a statement's value, then its source, and so on.
 
-    It is a function's `return` or `raise`, or the statement that ended a wait.
+    It is a function's `return` or `raise`, or the statement that ended a wait, perhaps with a reply.
     """
     used = {visit}
     for each in path_to(visit):
-        whole = each.whole()
+        whole, waker = each.whole(), each.waker
         results = (call.result or call.visits[-1] for call in _nested(each) if not is_getter(call))
-        keeps = bool(each.raw.bound or each.sent) or each.ending is Ending.RETURNED
-        found = [e for e in results if e.ending is Ending.RAISED or (keeps and e.result != "None")]
+        keeps = is_waker or each.raw.bound or each.sent or each.ending is Ending.RETURNED
+        found = [
+            e for e in results if e.ending is Ending.RAISED or (keeps and e.result not in _NOTHING)
+        ]
         is_used = not used.isdisjoint(whole)
-        source = found[0] if found and is_used else each.waker
-        if isinstance(source, Visit):
+        waker = states.execution.senders.get(waker) if isinstance(waker, int) else waker
+        source = found[0] if found and is_used else waker
+        if source is not None and source.call is not None:
             yield source
-            yield from _sources(source)
+            yield from _sources(states, source, source is waker)
             return
         if is_used:
             used.update(e.origin for e in whole[0].read if isinstance(e.origin, Visit))
@@ -210,7 +223,7 @@ def _outcome(states: States, visit: Visit) -> Iterator[str]:
     match visit.ending:
         case Ending.TRUE | Ending.FALSE:
             yield "no items" if is_loop else visit.ending.name.lower()
-        case Ending.RETURNED if visit.result not in ("", "None"):
+        case Ending.RETURNED if visit.result not in _NOTHING:
             yield f"returned {visit.result}"
         case Ending.RAISED:
             yield f"raised {visit.result}"

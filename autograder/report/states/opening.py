@@ -100,19 +100,16 @@ class _Finder:
                     return Opening(visit, f"{traceback.node} raised {visit.result}")
         return None
 
-    def behind(self, event: Rejected) -> Opening | None:
+    def behind(self, rejected: Rejected) -> Opening | None:
         """Find the statement behind a rejected event."""
-        execution, node = self._execution, event.node
-        match event.action:
-            case Action.SENT:
-                visit, words = execution.senders.get(event.message or 0), self._sending(event)
-            case Action.RECEIVED:
-                visit, words = self._handling(event), self._sending(event)
-            case Action.RETURNED:
-                return self._returning(event)
-            case _:
-                index = -1 if event.event is None else event.event
-                visit, words = execution.actors.get(index), self._acting(node, index)
+        if rejected.operation is not None:
+            return self._returning(rejected.operation)
+        if rejected.event is not None:
+            visit, words = self._acting(rejected.event)
+        elif rejected.action is Action.SENT:
+            visit, words = self._execution.senders.get(rejected.message or 0), self._sending(rejected)
+        else:
+            visit, words = self._handling(rejected), self._sending(rejected)
         return Opening(self._in_code(visit), words) if visit else None
 
     def repeating(self) -> Opening | None:
@@ -154,11 +151,18 @@ class _Finder:
         peer = f"to {message.dest}" if event.action is Action.SENT else f"from {message.src}"
         return f"{event.node} {event.action.value} {message.type} {peer}"
 
-    def _acting(self, node: str, index: int) -> str:
-        event = self._scene.events[index]
-        return (
-            f"{node} reported {event.detail}" if event.kind == "told" else f"{node}: {event.detail}"
-        )
+    def _acting(self, index: int) -> tuple[Visit | None, str]:
+        """Find the statement behind a notification, a file operation, a start or a test's call."""
+        event, steps = self._scene.events[index], self._states.steps
+        if event.kind not in ("start", "ask"):
+            verb = "reported" if event.kind == "told" else "used a file:"
+            return self._execution.actors.get(index), f"{event.node} {verb} {event.detail}"
+        step = self._states.step_for_event(event.node, event.now, event.kind)
+        visits = [] if step is None else steps[step].visits
+        named = (e for e in visits if e.call and event.calls(e.call.function.name))
+        first = next(named, None) or next((each for each in visits if each.call), None)
+        action = "started" if event.kind == "start" else f"was asked for {event.detail}"
+        return last_in_step(first) if first else None, f"{event.node} {action}"
 
     def _handling(self, event: Rejected) -> Visit | None:
         """Return the last statement that an input ran, or the one at which its handler still waits."""
@@ -170,19 +174,14 @@ class _Finder:
         is_unanswered = not first.call.is_over and first.call.cause == event.message
         return _innermost(first.call.visits[-1]) if is_unanswered else last_in_step(first)
 
-    def _returning(self, event: Rejected) -> Opening | None:
-        operations = self._scene.operations
-        if event.operation is None or not 0 <= event.operation < len(operations):
-            return None
-        operation, visit = (
-            operations[event.operation],
-            self._execution.responders.get(event.operation),
-        )
-        words = f"{operation.client}'s {operation.name} {'returned' if operation.returned else 'did not return'}"
+    def _returning(self, number: int) -> Opening | None:
+        operation, visit = self._scene.operations[number], self._execution.responders.get(number)
+        outcome = "returned" if operation.returned else "did not return"
+        words = f"{operation.client}'s {operation.name} {outcome}"
         if visit is None or visit.call is None:
             end = operation.returned or self._states.steps[-1].end
             own = (each for each in self._visits_until(end, operation.invoked) if each.call)
-            visit = next((e for e in own if e.call and e.call.invocation == event.operation), None)
+            visit = next((e for e in own if e.call and e.call.invocation == number), None)
         visit = visit or self._last_reply(operation)
         return Opening(visit, words) if visit else None
 

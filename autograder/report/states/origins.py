@@ -9,6 +9,7 @@ from autograder.cluster.states import Field, States
 from labs.node.hosts.control import Ending
 
 _GETTER_VISITS = 2  # its `def` and its `return`
+_MIN_SNAPSHOT = 12  # characters; shorter strings are often equal by chance
 
 
 def inputs(visit: Visit) -> list[Value]:
@@ -98,6 +99,23 @@ def saved_by(states: States) -> Iterator[tuple[Field, Visit, Visit]]:
                     version.origin,
                     _nearest(writes, changes[-1]) if changes else writes[-1],
                 )
+
+
+def handed_back(states: States) -> Iterator[tuple[str, Visit, Visit]]:
+    """Yield each long string that a function receives after a function without arguments has returned it.
+
+    That is how a snapshot comes back from a provided log. Each has its name, the `def` and the `return`.
+    """
+    returned: dict[str, Visit] = {}
+    for visit in (each for step in states.steps for each in step.visits if each.call):
+        assert visit.call is not None
+        header, text = visit.call.visits[0], visit.raw.result
+        if len(text) >= _MIN_SNAPSHOT and text[0] in "'\"" and not header.raw.bound:
+            returned[text] = visit
+        elif visit is header and returned:
+            for raw, value in zip(visit.raw.bound, visit.bound, strict=False):
+                saver = returned.get(raw.text or "")
+                yield from [(value.name, visit, saver)] if saver and saver.step < visit.step else []
 
 
 def _dependents(visits: list[Visit], sources: set[Visit]) -> set[Origin]:

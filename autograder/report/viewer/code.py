@@ -19,7 +19,7 @@ from autograder.cluster.states import SECTIONS, Field, States
 from autograder.report.diagram_input import Scene
 from autograder.report.states.edits import Edits
 from autograder.report.states.opening import openings, owner_of
-from autograder.report.states.origins import inputs, saved_by
+from autograder.report.states.origins import handed_back, inputs, saved_by
 from autograder.report.viewer.code_extent import Extent
 from autograder.report.viewer.code_messages import MessageRow, message_rows
 
@@ -37,7 +37,7 @@ class Role(enum.IntEnum):
     CALLED = 3  # a function without a result; the link is its last statement
     SENT = 4
     WOKEN = 5  # the link is the message or the statement that ended a wait
-    SAVED = 6  # a field that a restart has read; the link is the statement that wrote it to disk
+    SAVED = 6  # a value from the disk or a snapshot; the link is the statement that saved it
 
 
 class StepKind(enum.IntEnum):
@@ -168,6 +168,8 @@ class _Encoder:
         for field, restorer, saver in saved_by(states):
             if field.parent and field.parent.is_part(restorer.step):
                 self._saved.setdefault(restorer, []).append(Value(field.name, None, saver, None))
+        for name, header, saver in handed_back(states):
+            self._saved.setdefault(header, []).append(Value(name, None, saver, None))
 
     def text(self, text: str | None) -> int:
         return self.texts.setdefault(text, len(self.texts))

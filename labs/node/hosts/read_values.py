@@ -75,12 +75,12 @@ class ValueReader:
             The attributes' new values.
         """
         values = []
-        for access in () if self.is_watched else stores:
+        for access in stores:
             owner = scope.get(access.root, MISSING)
             for name in access.attributes[:-1]:
                 owner = attribute(owner, name)
-            name = access.attributes[-1]
-            if (value := attribute(owner, name)) is not MISSING:
+            name, is_watched = access.attributes[-1], self.is_watched and self.tree.field_of(owner)
+            if not is_watched and (value := attribute(owner, name)) is not MISSING:
                 self.tree.writers[real_id(owner), name] = visit
                 values += [Value(name, text)] if (text := self._describe(value)) else []
         return values

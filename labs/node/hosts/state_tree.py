@@ -73,8 +73,8 @@ class StateTree:
     Attributes:
         compared: The number of items that the latest update looked at.
         effects: The changes that it found.
-        writers: The statements that have assigned attributes since then, by the object's ID and the
-            attribute's name. They are the origins of the changes that have no line.
+        writers: The statements of this step that have assigned an attribute unwatched, by the object's
+            ID and the attribute's name. They are the origins of those changes.
     """
 
     def __init__(self) -> None:
@@ -116,7 +116,7 @@ class StateTree:
             for name in _GIVEN if form.shape is HIDDEN else ():
                 fields.pop(name, None)
             self._update_children(root, fields, is_part=True)
-        if self._owners:
+        if self._owners and is_final and not line:
             self.writers.clear()
         return self._described
 
@@ -175,7 +175,7 @@ class StateTree:
                 self._size += 1
             present += 1
             outer = self._origin
-            self._origin = self.writers.get((field.identity, name), outer)
+            self._origin = self.writers.pop((field.identity, name), outer)
             line = self._update(child, value, form, is_part)
             self._origin = outer
             changed = changed if line is None else changed or line

@@ -42,7 +42,7 @@ def select_line(viewer, text):
 def test_links_lead_from_a_result_across_nodes_and_a_restart(viewer):
     assert current(viewer) == line_of("return reply.total")
     late, visited = viewer.micros, []
-    for name in ("reply.total", "total from n1", "total", "total was saved here"):
+    for name in ("reply.total", "total from n1", "total", "where total was saved"):
         follow(viewer, name)
         visited.append(current(viewer))
     texts = "wait_for", "return Total", "int(saved)", "file.write"

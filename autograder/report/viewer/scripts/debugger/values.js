@@ -41,7 +41,7 @@ function drawValue({ role, name, text, link, old }, visit, execution, navigation
     case Role.CALLED:
       return item(linked(name, `Go into ${name}`, `inside ${name}`));
     case Role.SAVED:
-      return item(linked(`${name} was saved here`, "Go to the write to disk, before the restart", `${name} came from the disk, written here`));
+      return item(linked(`where ${name} was saved`, "Go to the statement that saved it", `${name} was saved here`));
     case Role.SENT:
       return message && item("sent ", makeLink(`${message.type} to ${message.dest}`, `${message.body}. Go to its arrival or loss`, () => navigation.toFate(message)), fateOf(message));
     default: {
