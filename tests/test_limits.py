@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from autograder.base.catalog import GIVEN, LABS, REPOSITORY
-from autograder.cluster import disk, simulation, state_log, transcript
+from autograder.cluster import disk, execution_log, simulation, state_log, transcript
 from autograder.cluster.hosts import quotas, watchdog
-from autograder.cluster.runner import settings, task_report
+from autograder.cluster.runner import recording, settings, task_report
 from autograder.course.distribution import export
 from autograder.course.settings import grading_config
 from autograder.grading import node_states
@@ -18,8 +18,9 @@ from autograder.grading.notebook import play_process
 from autograder.maelstrom import services, validation
 from autograder.play import moves, replay, run
 from autograder.report.logs import rows
-from autograder.report.viewer import pages
+from autograder.report.viewer import code, pages
 from labs.node.hosts import (
+    call_recorder,
     control,
     limits,
     output,
@@ -80,6 +81,13 @@ ENFORCED = {
     "Files on a disk": state_log.MAX_FILES,
     "Lines of each file": state_log.MAX_FILE_LINES,
     "Bytes of each line": state_log.MAX_TEXT,
+    "Events around the failure": recording.MAX_TRACED_EVENTS,
+    "Statements between two waits": call_recorder.MAX_VISITS,
+    "Statements in one run": execution_log.MAX_VISITS,
+    "Values that one statement": call_recorder.MAX_VALUES,
+    "Lines of one source file": call_recorder.MAX_SOURCE_LINES,
+    "Statements and changes on a page": code.PAGE_SIZE,
+    "The same, in a report": code.EMBEDDED_SIZE,
     "Modifying lines": state_recorder.MAX_TRACED_LINES,
     "Items that a node's": state_recorder.MAX_TRACED_ITEMS,
     "CPU time of a recorded node": limits.CPU_WHILE_RECORDED,

@@ -234,7 +234,7 @@ def test_a_task_that_an_rpc_error_has_ended_comes_first(failed, host):
         "          (1 other exception also ended a task)",
         "observed  nothing happened",
     ]
-    assert quoted(verdict) == ["ticker", "main", "save"]
+    assert quoted(verdict) == ["ticker", "save"]
     assert (verdict.failure.kind, verdict.failure.exception) == (Kind.PROGRESS, "")
 
 

@@ -41,9 +41,11 @@ def code_excerpt(
 ) -> tuple[Function, ...]:
     """Quote the statements that the rule selects. Each line's rank is its place in their order."""
     starts = [each.visit for each in openings if each.visit.call]
-    lead = [*islice(_in_turns(*(_leading_to(states, each) for each in starts)), _MAX_FOLLOWED)]
+    leads = [[*islice(_leading_to(states, each), _MAX_FOLLOWED)] for each in starts]
+    lead = [*_in_turns(*leads)]
     helpers = [*islice(_helpers(lead), _MAX_FOLLOWED)]
-    writers = _last_writers(states, lead, helpers)
+    writers = [*dict.fromkeys(_in_turns(*(_last_writers(states, each) for each in leads)))]
+    writers = [each for each in writers if each not in lead]
     telling = [each for each in lead if not _is_filler(states, each) or each in starts]
     # A writer takes two rows, because it needs a heading.
     order = [*_in_turns(telling[::2], telling[1::2], writers)]
@@ -126,16 +128,16 @@ def _nested(visit: Visit) -> list[Call]:
     return [call for part in visit.whole() for call in part.callees if call.is_nested][::-1]
 
 
-def _last_writers(states: States, lead: list[Visit], helpers: list[Visit]) -> list[Visit]:
-    """Return the helpers' changes, and the statements that last changed what any of the lines read."""
+def _last_writers(states: States, lead: list[Visit]) -> list[Visit]:
+    """Return the last changes of what some lines read, and the writes of their helpers, latest first."""
+    helpers = [*islice(_helpers(lead), _MAX_FOLLOWED)]
+    saving = {visit.call for verb, visit in states.execution.disk_uses if verb == "append"}
+    effective = saving.union(each.call for each in helpers if each.raw.changed)
     origins = {each.origin for visit in [*lead, *helpers] for each in inputs(visit)}
-    writers = {
-        _responsible(each)
-        for each in origins.union(helpers)
-        if isinstance(each, Visit) and each.raw.changed
-        if not _is_first_value(states, each)
-    }
-    return sorted(writers.difference(lead), key=lambda each: each.order, reverse=True)
+    writers = {each for each in origins if isinstance(each, Visit) and each.raw.changed}
+    writers |= {e for e in helpers if e.raw.changed or (e.raw.stores and e.call in effective)}
+    chosen = {_responsible(each) for each in writers if not _is_first_value(states, each)}
+    return sorted(chosen, key=lambda each: each.order, reverse=True)
 
 
 def _is_first_value(states: States, visit: Visit) -> bool:
@@ -204,6 +206,9 @@ def _values(states: States, visit: Visit, text: str) -> str:
     effects = [*_outcome(states, visit), *map(_describe_change, changes)]
     effects += [f"{each.name} = {each.text}" for each in visit.bound]
     read = [f"{each.name} = {each.text}" for each in inputs(visit) if each.text]
+    effects += ["changed nothing"] * (
+        visit.raw.stores and not effects and text.lstrip().startswith("del ")
+    )
     is_plain = changes or visit.bound or visit.ending is Ending.RETURNED
     values = "; ".join([*effects, *([] if is_plain else read)])
     stated = text.strip().replace('"', "'").replace("return ", "returned ").removeprefix("self.")

@@ -9,7 +9,7 @@ from autograder.cluster.execution import Function
 
 
 class Edits(NamedTuple):
-    """The `lines` that have changed, by file such as "raft/raft.py", `since` a moment such as "3B.4 passed"."""
+    """The changed `lines` of each file, `since` a moment such as "3B.4 passed"."""
 
     since: str
     lines: Mapping[str, Collection[int]]

@@ -107,7 +107,10 @@ class _Finder:
         if rejected.event is not None:
             visit, words = self._acting(rejected.event)
         elif rejected.action is Action.SENT:
-            visit, words = self._execution.senders.get(rejected.message or 0), self._sending(rejected)
+            visit, words = (
+                self._execution.senders.get(rejected.message or 0),
+                self._sending(rejected),
+            )
         else:
             visit, words = self._handling(rejected), self._sending(rejected)
         return Opening(self._in_code(visit), words) if visit else None

@@ -46,12 +46,13 @@ def path_to(visit: Visit) -> list[Visit]:
     Of a loop, this has only the last iteration.
     """
     assert visit.call is not None
-    path, visits = [visit], visit.call.visits
-    for index in range(index_of(visit) - 1, -1, -1):
-        earlier = visits[index]
-        ends_loop = earlier.ending is Ending.FALSE and visits[index - 1].first > earlier.first
-        if earlier.first < path[-1].first and not (index and ends_loop):
-            path.append(earlier)
+    path, visits, below = [visit], visit.call.visits, visit.call.function.last + 1
+    for index in range(index_of(visit), -1, -1):
+        each = visits[index]
+        ends_loop = index and each.ending is Ending.FALSE and visits[index - 1].first > each.first
+        if each.first < below and not ends_loop:
+            path += [each] * (each.first != visit.first)
+            below = each.first
     return [each for each in path if each.first != visit.call.function.first or each is visit]
 
 

@@ -87,7 +87,7 @@ class StepRow(msgspec.Struct, array_like=True):
 
 
 class FileRow(msgspec.Struct):
-    """A source file, with its functions' first and last lines, and the lines changed since the last pass."""
+    """A source file, with its functions' first and last lines, and its changed lines."""
 
     name: str
     lines: list[str]

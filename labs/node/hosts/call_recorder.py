@@ -183,6 +183,7 @@ class Call:
             origin = self._number if statement.is_definition else visit.number
             self._bound.update(dict.fromkeys(statement.variables, origin))
         if statement.stores:
+            visit.stores = True
             visit.changed += reader.note_stores(statement.stores, scope, visit.number)
 
     def _return(self, frame: FrameType, value: object) -> None:

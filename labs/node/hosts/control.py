@@ -259,6 +259,7 @@ class Visit(msgspec.Struct, array_like=True, gc=False):
         changed: The fields that it changed.
         result: The value that it returned, or the class of its exception.
         is_last: Whether the call ended here.
+        stores: Whether it assigned or modified an attribute, even if that has changed nothing.
     """
 
     number: int
@@ -273,6 +274,7 @@ class Visit(msgspec.Struct, array_like=True, gc=False):
     ending: Ending = Ending.DONE
     result: str = ""
     is_last: bool = False
+    stores: bool = False
 
 
 class StepState(msgspec.Struct, array_like=True):

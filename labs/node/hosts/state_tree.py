@@ -102,7 +102,8 @@ class StateTree:
     def update(self, line: str, origin: int = 0, is_final: bool = True) -> int:
         """Look for changes, and attribute them to a line of the program, or to none if it is "".
 
-        `origin` is the number of that line's statement, or else of the step. Only a final look without a line describes timers and tasks again, because that is slow.
+        `origin` is the number of that line's statement, or else of the step. Only a final look
+        without a line describes timers and tasks again, because that is slow.
 
         Returns:
             The number of collections and records that had to be described again.

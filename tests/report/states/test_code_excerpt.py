@@ -205,7 +205,7 @@ def test_the_rejected_call_is_quoted_and_not_a_later_one(excerpt):
 
 
 def test_only_the_last_iteration_of_a_loop_is_marked(excerpt):
-    assert marked(excerpt(calling("loop")), "loop") == {79: "", 80: "no items"}
+    assert marked(excerpt(calling("loop")), "loop") == {79: "", 80: "no items", 81: "false; n = 1"}
 
 
 def test_a_stall_shows_the_waiting_line(excerpt):

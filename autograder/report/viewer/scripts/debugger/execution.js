@@ -18,7 +18,11 @@ export function pathThrough(visit) {
   const visits = visit.call?.visits ?? [], at = visits.indexOf(visit), path = [visit];
   /** @type {(n: number) => boolean} */
   const endsLoop = (n) => visits[n].ending === Ending.FALSE && visits[n - 1]?.first > visits[n].first;
-  for (let n = at - 1; n >= 0; n--) if (visits[n].first < path[0].first && !endsLoop(n)) path.unshift(visits[n]);
+  for (let n = at, below = Infinity; n >= 0; n--) {
+    if (visits[n].first >= below || endsLoop(n)) continue;
+    below = visits[n].first;
+    if (below !== visit.first) path.unshift(visits[n]);
+  }
   for (let n = at + 1; n < visits.length && (visits[n].first >= visit.first || endsLoop(n)); n++) {
     const last = path[path.length - 1];
     if (visits[n].first > last.first) path.push(visits[n]);
