@@ -81,7 +81,7 @@ ENFORCED = {
     "Files on a disk": state_log.MAX_FILES,
     "Lines of each file": state_log.MAX_FILE_LINES,
     "Bytes of each line": state_log.MAX_TEXT,
-    "Events around the failure": recording.MAX_TRACED_EVENTS,
+    "Nearby events": recording.MAX_TRACED_EVENTS,
     "Statements between two waits": call_recorder.MAX_VISITS,
     "Statements in one run": execution_log.MAX_VISITS,
     "Values that one statement": call_recorder.MAX_VALUES,

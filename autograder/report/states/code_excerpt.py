@@ -74,9 +74,16 @@ def _leading_to(states: States, start: Visit) -> Iterator[Visit]:
 
     The calls that have only passed the value on come last.
     """
-    sources = [*map(path_to, islice(_sources(states, start), _MAX_SOURCES))][::-1]
+    found = islice(_sources(states, start), _MAX_SOURCES)
+    sources = [path_to(each) for each in found if not _is_lookup(each)][::-1]
     calls = [*map(path_to, islice(_frames(start), _MAX_FOLLOWED)), *sources[:1]]
     return chain(_in_turns(*calls), *sources[1:])
+
+
+def _is_lookup(visit: Visit) -> bool:
+    """Return whether a statement is the whole of a helper that only returns a value."""
+    is_alone = visit.call is not None and visit.call.is_nested and visit.call.visits[1:] == [visit]
+    return is_alone and visit.ending is Ending.RETURNED and not visit.raw.changed
 
 
 def _frames(start: Visit) -> Iterator[Visit]:

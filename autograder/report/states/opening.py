@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from autograder.base.failure import Action, Failure, Kind, Rejected, Traceback
+from autograder.base.wording import format_call
 from autograder.checkers.history import Operation
 from autograder.cluster.execution import Call, Visit
 from autograder.cluster.states import States
@@ -43,12 +44,29 @@ def openings(scene: Scene) -> list[Opening]:
     if failure and not (found and failure.kind is Kind.ERROR):
         found += map(finder.behind, failure.rejected)
     if failure and failure.kind in (Kind.PROGRESS, Kind.COST):
-        found.append(finder.repeating())
+        found = _with_repetition(found, finder.repeating())
     if not any(each and each.visit.call for each in found):
         found.insert(0, finder.last_action())
     distinct = {each.visit: each for each in reversed(found) if each}
     ordered = [each for each in found if each and distinct[each.visit] is each]
     return sorted(ordered, key=lambda each: each.visit.call is None)[:_MAX_OPENINGS]
+
+
+def _with_repetition(
+    found: list[Opening | None], repeating: Opening | None
+) -> list[Opening | None]:
+    """Add the statement that a stall repeats, or only its remark if its function is there already."""
+    call = repeating.visit.call if repeating else None
+    for index, each in enumerate(found):
+        if (
+            repeating
+            and call
+            and each
+            and each.visit.call
+            and each.visit.call.function == call.function
+        ):
+            return [*found[:index], each._replace(remark=repeating.remark), *found[index + 1 :]]
+    return [*found, repeating]
 
 
 def explaining_traceback(failure: Failure) -> Traceback | None:
@@ -158,8 +176,11 @@ class _Finder:
         """Find the statement behind a notification, a file operation, a start or a test's call."""
         event, steps = self._scene.events[index], self._states.steps
         if event.kind not in ("start", "ask"):
-            verb = "reported" if event.kind == "told" else "used a file:"
-            return self._execution.actors.get(index), f"{event.node} {verb} {event.detail}"
+            name, *values = event.notification or [""]
+            action = (
+                f"reported {format_call(str(name), *values)}" if name else f"did {event.detail}"
+            )
+            return self._execution.actors.get(index), f"{event.node} {action}"
         step = self._states.step_for_event(event.node, event.now, event.kind)
         visits = [] if step is None else steps[step].visits
         named = (e for e in visits if e.call and event.calls(e.call.function.name))

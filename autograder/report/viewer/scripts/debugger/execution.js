@@ -36,9 +36,15 @@ export function pathThrough(visit) {
  * Return the version of a field after a visit. A change that a later statement of the same step makes is still to come.
  * @type {(field: Field, visit: Visit) => Version | undefined}
  */
-export function versionAt({ versions }, visit) {
+export function versionAt({ versions, path }, visit) {
   const count = countUntil(versions, visit.step.index, (each) => each.step), last = versions[count - 1];
-  return last?.step === visit.step.index && last.link > visit.index && visit.call ? versions[count - 2] : last;
+  if (last?.step !== visit.step.index || last.link <= visit.index || !visit.call) return last;
+  // A step keeps only a field's last value. Its statements have the earlier ones.
+  for (const { index, values } of visit.step.visits.toReversed()) {
+    const change = index <= visit.index && values.findLast(({ role, name }) => role === Role.CHANGED && `.${path}`.endsWith(`.${name}`));
+    if (change) return { ...last, text: change.text, link: index };
+  }
+  return versions[count - 2];
 }
 
 export class Execution {

@@ -99,7 +99,7 @@ export class Fields {
     const version = versionAt(field, visit), children = existing(field, visit);
     const isInline = version?.text?.startsWith("{") && children.length && children.length <= MAX_INLINE && children.every((each) => isNumber(versionAt(each, visit)?.text));
     if (isInline) return children.flatMap((each) => this.drawField(each, name + each.name, depth, visit, execution, navigation));
-    const isOpen = this.unfolded.has(field.path), previous = version && field.versions[field.versions.indexOf(version) - 1];
+    const isOpen = this.unfolded.has(field.path), previous = version && field.versions.findLast(({ step }) => step < version.step);
     const isNew = version?.step === visit.step.index && version.kind === FieldKind.VALUE;
     /** @type {(change: Version) => void} */
     const go = (change) => navigation.toOrigin(change.link, `${this.nameOf(field)} became ${shorten(change.text)}`);

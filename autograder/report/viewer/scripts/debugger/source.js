@@ -6,7 +6,7 @@ import { pathThrough } from "./execution.js";
 import { drawValues } from "./values.js";
 
 const CONTINUES = /^\s*(else|finally)\s*:/; // Python reports nothing for such a line
-const LINES_ABOVE = 3; // that stay visible above the current one
+const MARGIN = 54; // pixels that stay visible around the current line
 
 export class Source {
   constructor() {
@@ -21,11 +21,11 @@ export class Source {
     this.lines = [];
     /** @type {HTMLElement[]} The lines that have marks, and the rows of values. */
     this.marked = [];
-    /** @type {{top: HTMLElement, line: HTMLElement} | undefined} The place to show as soon as the panel is visible. */
-    this.unseen = undefined;
-    /** @type {HTMLElement | undefined} The `def` of the function that was shown last. */
-    this.top = undefined;
-    new ResizeObserver(() => this.reveal()).observe(this.element);
+    /** @type {{top: HTMLElement, line: HTMLElement} | undefined} The `def` and the current line. */
+    this.place = undefined;
+    this.width = 0;
+    // Lines wrap, so their positions are known only once the panel has its width.
+    new ResizeObserver(() => this.width === (this.width = this.element.clientWidth) || this.reveal(false)).observe(this.element);
   }
 
   /** @type {(execution: Execution, navigation: Navigation, selectLine: (file: SourceFile, line: number) => void) => void} */
@@ -69,8 +69,9 @@ export class Source {
     if (visit?.call?.file !== file) return;
     for (const each of new Map(visit.call.visits.map((one) => [one.first, one])).values()) this.mark(each, "has-run");
     for (const each of pathThrough(visit)) this.addValues(each, each === visit ? "is-current" : each.step === visit.step ? "is-in-step" : "is-in-path");
-    this.unseen = { top: this.lines[visit.call.first - 1], line: this.lines[visit.last - 1] };
-    this.reveal();
+    const top = this.lines[visit.call.first - 1], isSameFunction = top === this.place?.top;
+    this.place = { top, line: this.lines[visit.last - 1] };
+    this.reveal(isSameFunction);
   }
 
   /** @type {(visit: Visit, look: string) => void} */
@@ -93,16 +94,17 @@ export class Source {
     this.marked.push(row);
   }
 
-  // Show as much as fits of the function above the current line. A line that is visible already stays where it is.
-  reveal() {
-    const { element, unseen } = this;
-    if (!unseen || !element.clientHeight) return;
-    this.unseen = undefined;
-    const { top, line } = unseen, margin = LINES_ABOVE * line.offsetHeight, room = element.clientHeight;
-    const bottom = line.offsetTop + line.offsetHeight + margin, isSameCall = top === this.top;
-    this.top = top;
-    if (isSameCall && line.offsetTop >= element.scrollTop + margin && bottom <= element.scrollTop + room) return;
-    element.scrollTop = Math.max(top.offsetTop - margin / 2, bottom + margin - room);
+  /**
+   * Show the current line, and as much as fits of the function above it.
+   * @param {boolean} mayStay Whether a line that is visible already stays where it is.
+   */
+  reveal(mayStay) {
+    const { element, place } = this;
+    if (!place?.line.isConnected) return;
+    const { top, line } = place, room = element.clientHeight;
+    const bottom = line.offsetTop + line.offsetHeight + MARGIN;
+    if (mayStay && line.offsetTop >= element.scrollTop + MARGIN && bottom <= element.scrollTop + room) return;
+    element.scrollTop = Math.min(Math.max(top.offsetTop - MARGIN / 2, bottom + MARGIN - room), line.offsetTop);
   }
 
   /** @param {number} line */
