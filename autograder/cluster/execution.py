@@ -127,9 +127,11 @@ class Visit:
 
     @property
     def waker(self) -> Origin:
-        """The message or the other call's statement that has ended its wait."""
+        """The message or the other call's statement that has ended its wait. A sleep has neither."""
         waker = self.origins.get(self.raw.waker)
-        return None if isinstance(waker, Visit) and waker.call in (self.call, None) else waker
+        if not isinstance(waker, Visit):
+            return waker
+        return None if waker.call in (self.call, None) or waker.ending is Ending.WAITS else waker
 
     @property
     def read(self) -> list[Value]:

@@ -169,7 +169,7 @@ class StateRecorder:
                 self._note_run(frame)
         elif self._entry or not self._calls.stack:
             self._note_entry(frame)
-        if frame.f_trace is not None and vars(frame.f_trace).get("stretch") == self._calls.stretch:
+        if frame.f_trace and getattr(frame.f_trace, "stretch", None) == self._calls.stretch:
             return cast(Tracer, frame.f_trace(frame, event, arg))  # a coroutine resumes
         call = self._calls.begin(frame, code)
         return self._line_tracer(call, writes)(frame, event, arg) if call or writes else None

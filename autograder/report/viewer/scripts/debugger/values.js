@@ -5,7 +5,6 @@ import { formatTime, make, makeButton } from "../html.js";
 import { Ending, Role } from "./execution.js";
 
 const MAX_WORDS = 60; // characters of a value in the trail
-const MIN_WAIT = 10_000; // microseconds; a shorter one is the usual delay of the network or the disk
 
 /** @type {(text: string | null) => string} */
 export const shorten = (text) => (text && text.length > MAX_WORDS ? `${text.slice(0, MAX_WORDS - 1)}…` : text ?? "gone");
@@ -55,7 +54,7 @@ function drawValue({ role, name, text, link, old }, visit, execution, navigation
 function describeEnding(visit, source, navigation) {
   const visits = visit.call?.visits ?? [], at = visits.indexOf(visit), next = visits[at + 1];
   const waited = visit.resumes ? visit.step.begin - (visits.findLast((each, n) => n < at && !each.resumes) ?? visit).step.begin : 0;
-  const wait = waited >= MIN_WAIT ? [item(`after ${formatTime(waited)}`)] : [];
+  const wait = waited ? [item(`waited ${waited < 1e6 ? `${(waited / 1e3).toFixed(1)} ms` : formatTime(waited)}`)] : [];
   switch (visit.ending) {
     case Ending.TRUE: return [item(make("b", "", "true")), ...wait];
     case Ending.FALSE: return [item(make("b", "", /^\s*(async )?for /.test(source) ? "no item left" : "false")), ...wait];
