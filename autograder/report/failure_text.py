@@ -57,7 +57,7 @@ def failure_fields(verdict: TestVerdict, has_page: bool = False) -> dict[str, st
         "test": line(verdict.name + context, MAX_SENTENCE),
         "code": block(verdict.code, MAX_EVIDENCE),
         "details": details,
-        "state": state_with_hint(verdict.state, "" if has_page else verdict.command),
+        "state": _state_with_hint(verdict.state, "" if has_page else verdict.command),
         "repeat": line(verdict.command, MAX_EVIDENCE),
         "minimized": line(verdict.smaller, MAX_SENTENCE),
     }
@@ -140,7 +140,7 @@ def _rows(text: str) -> int:
     return sum(len(each) // _OBSERVED_WIDTH + 1 for each in text.split("\n"))
 
 
-def state_with_hint(state: str, command: str) -> str:
+def _state_with_hint(state: str, command: str) -> str:
     """Return a verdict's `state`, followed by the way to see more if there is a repeat command."""
     text = block(state, MAX_EVIDENCE)
     return f"{text}\n{_STATE_HINT}" if text and command else text

@@ -18,6 +18,7 @@ WORDS = ":is(h1, h2, .run-observed, .reason, .bars tr):visible"
 # A student's report ends at its first failure, and a class report's screen at its content.
 STYLE = """
 .play-code, .play-fields, main > :has(.run-picture) ~ * { display: none !important }
+.run-viewer { --viewer-height: 580px }
 main:has(.bars) > section { min-height: 0; padding: 1em; margin: 0 -1em }
 """
 

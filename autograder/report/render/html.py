@@ -22,7 +22,6 @@ from autograder.cluster.runner.failure_parts import parts_of
 from autograder.report.diagram_input import Scene, cause_fields
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Cell
-from autograder.report.failure_text import state_with_hint
 from autograder.report.render.cycle import cycle_figure
 from autograder.report.render.diagram_data import Drawing, Row
 from autograder.report.render.layout import Item, Layout
@@ -90,7 +89,7 @@ def render_failure(
         ("observed", escaped(first) + (more if rest.strip() else ""), "reason"),
         *((term, escaped(text), "") for term, text in cause_fields(failure).items()),
         ("handout", render_prose(line(rule, MAX_SENTENCE)), ""),
-        ("state", state and f"<pre>{escaped(state_with_hint(state, command))}</pre>", ""),
+        ("state", state and f"<pre>{escaped(block(state, MAX_EVIDENCE))}</pre>", ""),
         ("repeat", f"<code>{escaped(line(command, MAX_SENTENCE))}</code>" if command else "", ""),
         ("minimized", escaped(line(minimized, MAX_SENTENCE)), ""),
     ]

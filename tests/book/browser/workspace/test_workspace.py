@@ -255,7 +255,7 @@ def test_debugging_without_a_terminal(session):
     tab.click("Step through")
     frame = tab.page.locator("#details iframe").content_frame
     frame.get_by_role("button", name="Log", exact=True).click()
-    frame.get_by_text("<299>").first.wait_for()
+    frame.locator(".play-view").get_by_text("<299>").first.wait_for()
     tab.click("Back to the code")
     tab.run("Read the test")
     tab.page.locator("dialog .cm-line", has_text="async def test_echo(").wait_for()
