@@ -14,6 +14,7 @@ from tests.course.journeys.test_installed import site
 from tests.course.nbgrader.courses import scores
 from tests.course.sample_class import cell
 from tests.helpers import write_root
+from tests.recordings import unpacked
 
 __all__ = ["site"]  # a fixture
 pytestmark = pytest.mark.slow
@@ -46,7 +47,7 @@ def test_the_tutorial(site, tmp_path, monkeypatch, request):
     [diagram] = course.folder.glob("autograded/**/*test_partitions*.svg")
     assert re.search(r"sender=n\d, one of", diagram.read_text())  # a repeated message that arrives
     for file in (*course.folder.glob("release/**/*.*"), *course.folder.glob("feedback/bob/**/*.*")):
-        assert not re.search(r"now - at|cluster\.restart", file.read_text()), file
+        assert not re.search(r"now - at|cluster\.restart", unpacked(file.read_text())), file
 
     home = shutil.copytree(course.folder / "release/election", tmp_path / "cyd/election")
     notebook = nbformat.read(home / "election.ipynb", 4)
