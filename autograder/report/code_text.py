@@ -13,7 +13,7 @@ from autograder.base.verdict import Function, Line, TestVerdict
 from autograder.report.verdict_code import parse_excerpt
 
 LEGEND = " (> marks what ran)"
-_MIN_WIDTH, _MIN_VALUE_WIDTH = 30, 24
+_MIN_WIDTH, _MIN_VALUE_WIDTH = 30, 40
 _DOCSTRING = re.compile(r'''(?<=:\n) +"""(?s:.*?)"""''')
 
 

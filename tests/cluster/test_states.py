@@ -227,6 +227,15 @@ def test_the_suites_application_is_not_part_of_a_workers_state(record):
     assert fields(record(source, test).states) == {"own": "1"}
 
 
+def test_the_event_loop_is_not_part_of_a_nodes_state(record):
+    source = """
+    class Server(Node):
+        async def poke(self):
+            self.loop, self.own = asyncio.get_running_loop(), 1
+    """
+    assert fields(record(source, poke).states) == {"own": "1"}
+
+
 def test_a_summary_shows_a_hidden_change_and_omits_unmodified_objects(record):
     source = """
     class Settings:

@@ -107,8 +107,8 @@ class ValueReader:
             return Value(name, encodable(brief(value)), origin)
         if form.shape is HIDDEN or (form.shape is OBJECT and not form.is_record):
             return None
-        if form.shape is OPAQUE and (not origin or callable(value)):  # a module, class or function
-            return None
+        if form.shape is OPAQUE:  # its state before `event.set()` would read as the result
+            return Value(name, "", origin) if origin and not callable(value) else None
         if field is None or not depth or not self.is_watched:
             return Value(name, self._describe(value), origin)
         return self._item(access, name, field, scope) or Value(

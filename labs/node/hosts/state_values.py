@@ -100,7 +100,7 @@ _SHAPES = {  # the first base class that matches decides
     **dict.fromkeys((list, tuple, deque), Shape.SEQUENCE),
     dict: Shape.MAPPING,
     **dict.fromkeys((set, frozenset), Shape.SET),
-    **dict.fromkeys((Node, Wiring, Disk, Random), Shape.HIDDEN),
+    **dict.fromkeys((Node, Wiring, Disk, Random, asyncio.AbstractEventLoop), Shape.HIDDEN),
     SimpleNamespace: Shape.OBJECT,
     **dict.fromkeys(
         (bytearray, asyncio.Task, asyncio.Future, asyncio.TimerHandle, asyncio.Event, asyncio.Lock,
