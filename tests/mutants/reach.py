@@ -1,4 +1,4 @@
-"""How near a failure's report and page lead to a mutant's edit: `python -m tests.mutants.reach [COUNT] [SEED]`.
+"""How near a report and a page lead to a mutant's edit: `python -m tests.mutants.reach [COUNT] [SEED]`.
 
 No earlier pass is known, so nothing is marked as changed. Only the code panel's links count.
 """
