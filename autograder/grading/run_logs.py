@@ -22,7 +22,7 @@ MAX_PASSING_RUNS = 10  # with more runs per test, `--logs` saves only the failur
 OUTPUT_PROPERTY = "printed"
 _ATTACHED_LINES, _ATTACHED_LENGTH = 200, 300  # a run's last lines, and the characters of each
 LOGS_HELP = (
-    "save each run's printed lines, messages, faults and state in DIR, as a text file and as the debugger's page "
+    "save each run's printed lines, messages, faults and state in DIR, as text and as the debugger's page "
     f"(with over {MAX_PASSING_RUNS} seeds, only failed runs). -s shows the printed lines directly"
 )
 

@@ -30,7 +30,7 @@ _SYMBOLS = frozenset("…→←•·×–µ①②③④⑤⑥⑦⑧⑨⑩⑪⑫�
 
 
 def read_drawing(figure: Path) -> Drawing | None:
-    """Return the message diagram in a figure that `save_figure` wrote, or None if it is missing or unreadable."""
+    """Return the message diagram in a stored figure, or None if it is missing or unreadable."""
     try:
         return drawing_in(figure.read_text(encoding="utf-8"))
     except (OSError, ValueError):
