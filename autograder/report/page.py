@@ -28,7 +28,7 @@ from autograder.report.summary import (
 )
 from autograder.report.wrapping import format_fields
 
-_MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 200 KB
+_MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 300 KB
 _FOLDED_MESSAGE = 160  # characters
 _FINDING = '<dl class="run-finding">'
 _ROWS, _COLUMNS = 29, 110  # the room for a failure's fields on a laptop's screen
