@@ -62,6 +62,7 @@ class Line(msgspec.Struct, frozen=True, omit_defaults=True):
 
     Attributes:
         values: Its effects, as in "n = 2 (was 1)".
+        is_notable: In an older verdict, whether it changed a field, raised an exception or waited.
         rank: Its place in the order in which lines get the rows of a report, from 0.
     """
 
@@ -69,6 +70,7 @@ class Line(msgspec.Struct, frozen=True, omit_defaults=True):
     text: str
     ran: bool
     values: str = ""
+    is_notable: bool = False
     rank: int = 0
 
 
@@ -86,16 +88,20 @@ class Function(msgspec.Struct, frozen=True, omit_defaults=True):
     Attributes:
         heading: The call in words, as in "at 0.100 s, c1 ran put in kv/clerk.py".
         focus: The line around which the function is cut, or 0 in an older verdict.
-        remark: A fact about the call, such as how often a stall repeated one of its lines.
+        is_earlier: In an older verdict, whether the call had ended before the first one ran.
+        is_helper: In an older verdict, whether it is quoted only because the first call made it.
         assignment: In an older verdict, the origin of a field that the line in focus read.
+        remark: A fact about the call, such as how often a stall repeated one of its lines.
     """
 
     file: str
     heading: str
     lines: tuple[Line, ...]
     focus: int = 0
-    remark: str = ""
+    is_earlier: bool = False
+    is_helper: bool = False
     assignment: Assignment | None = None
+    remark: str = ""
 
 
 class AuditFinding(msgspec.Struct, frozen=True):

@@ -22,13 +22,18 @@ from autograder.cluster.states import States
 from autograder.report.code_text import bounded, without_comments
 from autograder.report.states.edits import Edits
 from autograder.report.states.opening import Opening, owner_of
-from autograder.report.states.origins import inputs, is_getter, last_in_step, path_to
+from autograder.report.states.origins import (
+    NOTHING,
+    inputs,
+    last_in_step,
+    nested_calls,
+    path_to,
+    sources_of,
+)
 from labs.node.hosts.control import Ending
 
 _MAX_STATEMENTS = 30  # more than any report has room for
 _MAX_FOLLOWED = 200  # statements whose values are followed
-_MAX_SOURCES = 12
-_NOTHING = "", "None"  # as a result
 _MAX_VALUES = 200  # characters
 _MIN_WAIT = 10_000  # microseconds; a shorter one is the usual delay of the network or the disk
 
@@ -74,16 +79,9 @@ def _leading_to(states: States, start: Visit) -> Iterator[Visit]:
 
     The calls that have only passed the value on come last.
     """
-    found = islice(_sources(states, start), _MAX_SOURCES)
-    sources = [path_to(each) for each in found if not _is_lookup(each)][::-1]
+    sources = [*map(path_to, sources_of(states, start))][::-1]
     calls = [*map(path_to, islice(_frames(start), _MAX_FOLLOWED)), *sources[:1]]
     return chain(_in_turns(*calls), *sources[1:])
-
-
-def _is_lookup(visit: Visit) -> bool:
-    """Return whether a statement is the whole of a helper that only returns a value."""
-    is_alone = visit.call is not None and visit.call.is_nested and visit.call.visits[1:] == [visit]
-    return is_alone and visit.ending is Ending.RETURNED and not visit.raw.changed
 
 
 def _frames(start: Visit) -> Iterator[Visit]:
@@ -95,30 +93,6 @@ def _frames(start: Visit) -> Iterator[Visit]:
             return
 
 
-def _sources(states: States, visit: Visit, is_waker: bool = False) -> Iterator[Visit]:
-    """Yield the statement in another call that produced a statement's value, then its source, and so on.
-
-    It is a function's `return` or `raise`, or the statement that ended a wait, perhaps with a reply.
-    """
-    used = {visit}
-    for each in path_to(visit):
-        whole, waker = each.whole(), each.waker
-        results = (call.result or call.visits[-1] for call in _nested(each) if not is_getter(call))
-        keeps = is_waker or each.raw.bound or each.sent or each.ending is Ending.RETURNED
-        found = [
-            e for e in results if e.ending is Ending.RAISED or (keeps and e.result not in _NOTHING)
-        ]
-        is_used = not used.isdisjoint(whole)
-        waker = states.execution.senders.get(waker) if isinstance(waker, int) else waker
-        source = found[0] if found and is_used else waker
-        if source is not None and source.call is not None:
-            yield source
-            yield from _sources(states, source, source is waker)
-            return
-        if is_used:
-            used.update(e.origin for e in whole[0].read if isinstance(e.origin, Visit))
-
-
 def _is_filler(states: States, visit: Visit) -> bool:
     return "".join(states.execution.source(visit)).strip() in ("try:", "pass", "while True:")
 
@@ -126,13 +100,9 @@ def _is_filler(states: States, visit: Visit) -> bool:
 def _helpers(visits: Iterable[Visit]) -> Iterator[Visit]:
     """Yield the statements of the functions that some statements have called."""
     for visit in visits:
-        for call in _nested(visit):
+        for call in nested_calls(visit):
             path = path_to(call.visits[-1])
             yield from chain(path, _helpers(path))
-
-
-def _nested(visit: Visit) -> list[Call]:
-    return [call for part in visit.whole() for call in part.callees if call.is_nested][::-1]
 
 
 def _last_writers(states: States, lead: list[Visit]) -> list[Visit]:
@@ -169,7 +139,7 @@ def _is_setter(call: Call) -> bool:
 
 def _changes(visit: Visit) -> list[execution.Value]:
     """Return the changes that a statement has made, by itself or through setters."""
-    inner = (each for call in _nested(visit) if _is_setter(call) for each in call.visits)
+    inner = (each for call in nested_calls(visit) if _is_setter(call) for each in call.visits)
     return [*visit.changed, *(change for each in inner for change in each.changed)]
 
 
@@ -235,7 +205,7 @@ def _outcome(states: States, visit: Visit) -> Iterator[str]:
     match visit.ending:
         case Ending.TRUE | Ending.FALSE:
             yield "no items" if is_loop else visit.ending.name.lower()
-        case Ending.RETURNED if visit.result not in _NOTHING:
+        case Ending.RETURNED if visit.result not in NOTHING:
             yield f"returned {visit.result}"
         case Ending.RAISED:
             yield f"raised {visit.result}"

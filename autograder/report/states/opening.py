@@ -16,7 +16,7 @@ from autograder.checkers.history import Operation
 from autograder.cluster.execution import Call, Visit
 from autograder.cluster.states import States
 from autograder.report.diagram_input import Scene
-from autograder.report.states.origins import has_effect, is_getter, last_in_step
+from autograder.report.states.origins import has_effect, is_getter, last_in_step, sources_of
 from labs.node.hosts.control import Ending
 
 MIN_REPEATS = 5  # of a statement that a stall keeps repeating
@@ -50,6 +50,14 @@ def openings(scene: Scene) -> list[Opening]:
     distinct = {each.visit: each for each in reversed(found) if each}
     ordered = [each for each in found if each and distinct[each.visit] is each]
     return sorted(ordered, key=lambda each: each.visit.call is None)[:_MAX_OPENINGS]
+
+
+def with_source(states: States, found: list[Opening]) -> list[Opening]:
+    """Add the statement that computed the first one's value, since a handler may only pass it on."""
+    sources = sources_of(states, found[0].visit) if found and found[0].visit.call else []
+    if len(sources) < 2 or (call := sources[-1].call) is None:
+        return found
+    return [found[0], Opening(sources[-1], f"{call.node} computed that result"), *found[1:]]
 
 
 def _with_repetition(
@@ -149,7 +157,7 @@ class _Finder:
         visit = next((each for each in same if each.call and each.call.is_over), same[0])
         assert visit.call is not None
         remark = f"ran {times:,} times since {steps[same[-1].step].begin / 1e6:.3f} s"
-        event = f"{visit.call.node} kept repeating line {visit.first}, which {remark}"
+        event = f"{visit.call.node} sent most of its last messages"
         return Opening(_after_reply(visit), event, f"line {visit.first} {remark}")
 
     def last_action(self) -> Opening | None:
@@ -200,7 +208,8 @@ class _Finder:
 
     def _returning(self, number: int) -> Opening | None:
         operation, visit = self._scene.operations[number], self._execution.responders.get(number)
-        outcome = "returned" if operation.returned else "did not return"
+        outcome = "returned" if operation.error is None else "raised an error"
+        outcome = outcome if operation.returned else "did not return"
         words = f"{operation.client}'s {operation.name} {outcome}"
         if visit is None or visit.call is None:
             end = operation.returned or self._states.steps[-1].end

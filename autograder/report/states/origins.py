@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import islice
 
 from autograder.cluster.execution import Call, Origin, Value, Visit, index_of
 from autograder.cluster.states import Field, States
 from labs.node.hosts.control import Ending
 
+NOTHING = "", "None"  # as a result
+_MAX_SOURCES = 12
 _GETTER_VISITS = 2  # its `def` and its `return`
 _MIN_SNAPSHOT = 12  # characters; shorter strings are often equal by chance
 
@@ -26,7 +29,7 @@ def _result(call: Call) -> Value | None:
     if (result := call.result) is None:
         is_raised = last.ending is Ending.RAISED
         return Value(f"{name}()", f"raised {last.result}", last, None) if is_raised else None
-    if result.result in ("", "None") and not result.read:
+    if result.result in NOTHING and not result.read:
         return None
     if is_getter(call):
         passed = inputs(result)
@@ -70,9 +73,51 @@ def last_in_step(visit: Visit) -> Visit:
     return visits[next(jumps, end) if is_idle else end]
 
 
+def nested_calls(visit: Visit) -> list[Call]:
+    """Return the calls for which a statement has waited, latest first."""
+    return [call for part in visit.whole() for call in part.callees if call.is_nested][::-1]
+
+
+def sources_of(states: States, visit: Visit) -> list[Visit]:
+    """Return the statement in another call that produced a statement's value, then its source, and so on.
+
+    Each is a function's `return` or `raise`, or the statement that ended a wait, perhaps with a reply.
+    """
+    return [each for each in islice(_sources(states, visit), _MAX_SOURCES) if not _is_lookup(each)]
+
+
+def _sources(states: States, visit: Visit, is_waker: bool = False) -> Iterator[Visit]:
+    used = {visit}
+    for each in path_to(visit):
+        whole, waker = each.whole(), each.waker
+        results = (
+            call.result or call.visits[-1] for call in nested_calls(each) if not is_getter(call)
+        )
+        keeps = is_waker or each.raw.bound or each.sent or each.ending is Ending.RETURNED
+        found = [
+            e for e in results if e.ending is Ending.RAISED or (keeps and e.result not in NOTHING)
+        ]
+        is_used = not used.isdisjoint(whole)
+        waker = states.execution.senders.get(waker) if isinstance(waker, int) else waker
+        source = found[0] if found and is_used else waker
+        if source is not None and source.call is not None:
+            yield source
+            yield from _sources(states, source, source is waker)
+            return
+        if is_used:
+            used.update(e.origin for e in whole[0].read if isinstance(e.origin, Visit))
+
+
+def _is_lookup(visit: Visit) -> bool:
+    """Return whether a statement is the whole of a helper that only returns a value."""
+    is_alone = visit.call is not None and visit.call.is_nested and visit.call.visits[1:] == [visit]
+    return is_alone and visit.ending is Ending.RETURNED and not visit.raw.changed
+
+
 def has_effect(visit: Visit) -> bool:
     """Return whether a statement itself has changed a field, sent a message or raised an exception."""
-    return bool(visit.raw.changed or visit.sent) or visit.ending is Ending.RAISED
+    has_failed = visit.ending is Ending.RAISED and visit.raw.result != "CancelledError"
+    return bool(visit.raw.changed or visit.sent) or has_failed
 
 
 def saved_by(states: States) -> Iterator[tuple[Field, Visit, Visit]]:

@@ -18,7 +18,7 @@ from autograder.cluster.execution import Call, Origin, Value, Visit
 from autograder.cluster.states import SECTIONS, Field, States
 from autograder.report.diagram_input import Scene
 from autograder.report.states.edits import Edits
-from autograder.report.states.opening import openings, owner_of
+from autograder.report.states.opening import openings, owner_of, with_source
 from autograder.report.states.origins import handed_back, inputs, saved_by
 from autograder.report.viewer.code_extent import Extent
 from autograder.report.viewer.code_messages import MessageRow, message_rows
@@ -130,7 +130,7 @@ def code_of(scene: Scene, edits: Edits | None = None, is_embedded: bool = False)
     """Return the code of a run, if its state was recorded. A report with several runs has less of each."""
     if (states := scene.states) is None or not states.steps:
         return None
-    starts = openings(scene)
+    starts = with_source(states, openings(scene))
     size = EMBEDDED_SIZE if is_embedded else PAGE_SIZE
     encoder = _Encoder(scene, states, Extent(states, [each.visit for each in starts], size))
     edits = edits or Edits("", {})

@@ -107,6 +107,7 @@ class Call:
     """
 
     visit: Visit
+    _previous: Visit
 
     def __init__(self, recorder: CallRecorder, file: str, node: Definition, line: int) -> None:
         self._recorder, self._causes, self._lines = recorder, recorder.causes, statements(node)
@@ -120,6 +121,7 @@ class Call:
         )  # fmt: skip
         self._bound: dict[str, int] = {}  # the statement that last bound or modified each variable
         self._is_new, self._is_running, self._is_unwinding = is_whole, False, False
+        self._raised = ""  # the class of the latest exception
         self._returning: Visit | None = None  # the latest `return`, which a `finally` may follow
 
     def trace(self, frame: FrameType, event: str, arg: Any) -> None:
@@ -140,8 +142,8 @@ class Call:
         elif event == "return":
             self._return(frame, arg)
         elif event == "exception" and not any(arg[0] is each for each in _AWAIT_ENDS):
-            self.visit.ending, self.visit.result = Ending.RAISED, form_of(arg[1]).name
-            self._is_unwinding = True
+            self._raised, self._is_unwinding = form_of(arg[1]).name, True
+            self.visit.ending, self.visit.result = Ending.RAISED, self._raised
 
     def _begin_visit(self, waker: int = 0) -> None:
         number = self._causes.current = next(self._causes.numbers)
@@ -150,6 +152,7 @@ class Call:
         self._recorder.pending.append((self, self.visit))
 
     def _enter(self, frame: FrameType) -> None:
+        self._previous = self.visit
         self._begin_visit()
         if reads := self._statement.reads[:MAX_VALUES]:
             self.visit.read = self._recorder.reader.read(reads, frame, self._bound, self._number)
@@ -165,6 +168,7 @@ class Call:
         elif is_skipped and kind in _CLAUSES:
             if pending and pending[-1][1] is visit:
                 pending.pop()
+                self.visit = self._previous
         elif is_skipped and (kind in _LOOPS or kind in _CONDITIONS):
             visit.ending = Ending.FALSE
         else:
@@ -194,7 +198,9 @@ class Call:
         if self._is_unwinding or instruction not in _SUSPENDING:
             self._leave(frame, 0)
             self.visit.is_last = True
-            if self._returning is not None and instruction in _RETURNING:
+            if instruction not in _RETURNING:  # a bare `raise` has no event of its own
+                self.visit.ending, self.visit.result = Ending.RAISED, self._raised
+            elif self._returning is not None:
                 self._returning.ending = Ending.RETURNED
                 self._returning.result = encodable(brief(value))
                 self._causes.current = self._returning.number

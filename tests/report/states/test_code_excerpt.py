@@ -13,6 +13,7 @@ from autograder.report.states.edits import Edits
 from autograder.report.states.failed_run import quote_calls, summarize_state
 from autograder.testing import Requirement, run_test, suite_of
 from labs.node.hosts.statements import definitions
+from tests.helpers import write_root
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 from tests.steps.programs import write_program
 
@@ -177,6 +178,18 @@ def test_code_and_state_are_those_of_the_violation(excerpt, tmp_path):
     assert marked(excerpt(test), "add")[12] == "balance = 5 (was 0)"
     state = summarize_state(run_test(test, tmp_path, host="inline", states=True))
     assert state.startswith("n1 at the violation:\n  balance = 5\n")
+
+
+@pytest.mark.parametrize(
+    "ending", ["except KeyError:\n        raise", "except OSError:\n        pass"]
+)
+def test_a_call_ends_with_the_exception_that_it_let_pass(tmp_path, ending):
+    helper = f"def find():\n    try:\n        {{}}[1]\n    {ending}\n"
+    caller = "try:\n            find()\n        except KeyError:\n            self.balance = 1\n"
+    write_root(tmp_path, {"app/bank.py": SOURCE.replace("return self.balance\n", caller) + helper})
+    states = run_test(calling("read"), tmp_path, host="inline", states=True).states
+    [call] = {e.call for e in states.steps[1].visits if e.call and e.call.function.name == "find"}
+    assert (call.is_over, call.visits[-1].result) == (True, "KeyError")
 
 
 def test_a_helper_that_changed_nothing_is_not_quoted(excerpt):

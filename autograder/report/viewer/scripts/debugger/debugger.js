@@ -119,7 +119,7 @@ export class Debugger {
   /** @param {Message} message */
   toFate({ number, type, dest, body, sent, ended, handler, loss }) {
     const visit = this.execution?.visits[handler], when = formatTime(ended ?? sent);
-    this.extendTrail(visit ?? this.visit, loss ? `${type} to ${dest} was lost: ${shorten(loss)}` : `${dest} ${ended === null ? "never " : ""}received ${type}`);
+    this.extendTrail(visit ?? this.visit, loss ? `${type} to ${dest} was lost: ${shorten(loss)}` : `${dest} ${ended === null ? "had not yet " : ""}received ${type}`);
     if (visit) return;
     const fate = loss ? `It was lost at ${when}: ${loss}.` : ended === null ? "It had not arrived when the run ended." : `It arrived at ${when}, and no recorded line of yours handled it.`;
     this.say(`${fate} ${type}: ${body}`);

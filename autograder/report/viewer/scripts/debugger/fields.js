@@ -136,16 +136,17 @@ export class Fields {
     const own = steps.filter((step) => step.index <= visit.step.index && step.node === node && step.kind), [crash, restart] = own.slice(-2);
     if (!root || restart?.kind !== StepKind.RESTARTS || !crash.index) return [];
     const before = steps[crash.index - 1].visits[0], after = restart.visits[0];
-    const differences = [...new Set([before, after].flatMap((each) => flattened(root, each)))].flatMap((field) => {
+    const files = root.children.find(({ name }) => name === "(disk)")?.children ?? [];
+    const differences = [...new Set([before, after].flatMap((each) => flattened(root, each))), ...files].flatMap((field) => {
       const [old, now] = [before, after].map((each) => versionAt(field, each)), name = this.nameOf(field);
-      if (!old?.text || old.kind !== FieldKind.VALUE || old.text === now?.text) return [];
+      if (!old?.text || (old.kind !== FieldKind.VALUE && !files.includes(field)) || old.text === now?.text) return [];
       /** @type {(version: Version | undefined, when: string) => HTMLElement | string} */
       const link = (version, when) => (version?.text && version.link >= 0
         ? makeLink(shorten(version.text), `Go to where ${name} got its value ${when}`, () => navigation.toOrigin(version.link, `${when}, ${name} became ${shorten(version.text)}`))
         : shorten(version?.text ?? null));
       return [make("li", "", make("b", "", name), " ", link(old, "before the restart"), " → ", link(now, "at the restart"))];
     });
-    const count = differences.length === 1 ? "1 field" : `${differences.length || "No"} fields`;
+    const count = differences.length === 1 ? "1 field or file" : `${differences.length || "No"} fields or files`;
     const summary = make("summary", "", `${node} restarted at ${formatTime(restart.begin)}. ${count} came back different.`);
     const details = make("details", "debug-restart", summary, make("ul", "", ...differences));
     details.open = visit.step === restart || this.unfolded.has("(restart)");

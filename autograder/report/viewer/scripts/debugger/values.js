@@ -18,7 +18,7 @@ export function makeLink(label, title, action) {
 const item = (...children) => make("span", "debug-value", ...children);
 
 /** @type {(message: Message) => string} */
-const fateOf = ({ loss, ended }) => (loss ? ", which was lost" : ended === null ? ", which never arrived" : "");
+const fateOf = ({ loss, ended }) => (loss ? ", which was lost" : ended === null ? ", in flight at the end" : "");
 
 /** @type {(value: Value, visit: Visit, execution: Execution, navigation: Navigation) => HTMLElement | undefined} */
 function drawValue({ role, name, text, link, old }, visit, execution, navigation) {
