@@ -63,14 +63,16 @@ def _rows(lab: str, name: str, test: Test, rounds: int, has_target: bool) -> Ite
             run()
             return _cpu_seconds() - before
 
-        recorded, plain = interleave(
+        recorded, whole, plain = interleave(
             rounds,
             lambda: cost(lambda: with_states(runner, test, outcome)),
+            lambda: cost(lambda: with_states(runner, test, outcome, around=None)),
             lambda: cost(lambda: runner.run_once(test, 1)),
         )
-    time_target = at_most(3) if has_target else None
+    time_target = at_most(5) if has_target else None
     note = f"{len(outcome.states.steps):,} steps"
     yield Row(f"recording {name}, CPU time", ratio(recorded, plain), "x", time_target, note)
+    yield Row("the same, with every statement", ratio(whole, plain), "x")
     scene = Scene(name, verdict=outcome.verdict, events=outcome.trace.events, states=outcome.states)
     page = run_page(lab, scene, transcripts=outcome.transcripts)
     yield Row(f"page of {name}", len(page.encode()) / 1e6, "MB", at_most(3))

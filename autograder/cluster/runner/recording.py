@@ -17,7 +17,7 @@ from autograder.cluster.runner.variants import Test
 from autograder.cluster.state_log import ALWAYS, StateLog
 from autograder.cluster.states import States
 
-MAX_TRACED_EVENTS = 2_000  # about which the statements are recorded, in a longer run
+MAX_TRACED_EVENTS = 1_500  # about which the statements are recorded, in a longer run
 _LEAD = 10_000  # microseconds before a moment that are always among them
 _AFTER = 5  # one in this many of them follows the moment of interest
 DIFFERS = (

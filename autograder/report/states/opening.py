@@ -1,7 +1,7 @@
 """The statements at which the search for a mistake begins, in the debugger and in the excerpt.
 
 They are those behind the exception or the events that the check has rejected. If a check names no
-event, the search begins at the suspects' last action.
+event, the search begins at the suspects' last answer to the test, or else at their last action.
 """
 
 from __future__ import annotations
@@ -43,6 +43,8 @@ def openings(scene: Scene) -> list[Opening]:
         found.append(finder.raising(traceback))
     if failure and not (found and failure.kind is Kind.ERROR):
         found += map(finder.behind, failure.rejected)
+    if not any(found):
+        found.append(finder.last_answer())
     if failure and failure.kind in (Kind.PROGRESS, Kind.COST):
         found = _with_repetition(found, finder.repeating())
     if not any(each and each.visit.call for each in found):
@@ -140,6 +142,18 @@ class _Finder:
         else:
             visit, words = self._handling(rejected), self._sending(rejected)
         return Opening(self._in_code(visit), words) if visit else None
+
+    def last_answer(self) -> Opening | None:
+        """Find the statement behind the suspects' last message to the test, if that is a reply."""
+        for event in reversed(self._scene.events):
+            message = event.message if event.kind == "send" and event.now <= self._moment else None
+            if message is None or message.dest in self._states.processes:
+                continue
+            visit = self._execution.senders.get(message.number)
+            if visit is not None and self._is_suspect(visit):
+                words = f"{message.src} last answered {message.dest}"
+                return None if message.in_reply_to is None else Opening(visit, words)
+        return None
 
     def repeating(self) -> Opening | None:
         """Find the statement that sent the most messages in the second half of the run."""
