@@ -17,6 +17,8 @@ from labs.node.hosts.call_recorder import MAX_VALUES
 from labs.node.hosts.control import Ending
 
 MAX_TEXT = 300  # characters of a name, a description or a line
+_MAX_PARTS = 8  # a statement such as `await self.serve()` can wait thousands of times
+_MAX_CLEANUP = 50  # statements that a `finally` runs after a `return`
 _NO_STATEMENT = control.Visit(0, 0, 0, 0)
 
 Origin: TypeAlias = "Visit | int | None"  # a statement or step, a message's number, or unknown
@@ -74,7 +76,8 @@ class Call:
     @property
     def result(self) -> Visit | None:
         """The statement that has returned its value."""
-        return next((e for e in reversed(self.visits) if e.ending is Ending.RETURNED), None)
+        last = reversed(self.visits[-_MAX_CLEANUP:])
+        return next((each for each in last if each.ending is Ending.RETURNED), None)
 
 
 @dataclass(eq=False, slots=True)
@@ -87,6 +90,7 @@ class Visit:
         call: Its call.
         raw: The node's description.
         origins: The things that the numbers in that description identify.
+        beginning: If it continues after a wait, the first visit of this run of the statement.
         callees: The calls that it has made or scheduled.
         sent: The numbers of the messages that it has sent.
     """
@@ -96,6 +100,7 @@ class Visit:
     call: Call | None = None
     raw: control.Visit = field(default_factory=lambda: _NO_STATEMENT)
     origins: Mapping[int, Origin] = field(default_factory=dict, repr=False)
+    beginning: Visit | None = field(default=None, repr=False)
     # Most statements have neither, and two lists for each would slow the garbage collector down.
     callees: Sequence[Call] = field(default=(), repr=False)
     sent: Sequence[int] = ()
@@ -149,14 +154,12 @@ class Visit:
         return self._values(self.raw.changed)
 
     def whole(self) -> list[Visit]:
-        """Return the visits of this run of the statement so far, which waits have split."""
-        if self.call is None or not self.raw.resumes:
+        """Return the first and the latest visits of this run of the statement, which waits have split."""
+        if self.call is None or self.beginning is None:
             return [self]
-        visits = self.call.visits
-        start = end = index_of(self)
-        while start and visits[start].raw.resumes:
-            start -= 1
-        return visits[start : end + 1]
+        end = index_of(self) + 1
+        start = max(index_of(self.beginning) + 1, end - _MAX_PARTS)
+        return [self.beginning, *self.call.visits[start:end]]
 
     def stack(self) -> Iterator[Visit]:
         """Yield this visit, and the statements that made or scheduled its call, from the inside out."""

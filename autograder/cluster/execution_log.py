@@ -19,6 +19,7 @@ from labs.node.hosts import control
 from labs.node.hosts.call_recorder import MAX_SOURCE_CHARS, MAX_SOURCE_LINES
 
 MAX_VISITS = 500_000  # in one run
+_VISIT_BYTES = 400  # a statement with longer values counts as several
 MAX_SOURCE_FILES = 50
 _MAX_CACHED = 1_000  # functions
 T = TypeVar("T")
@@ -59,14 +60,16 @@ class ExecutionLog:
         process = self._processes[step.node]
         process.origins[state.number] = step.visits[0]
         step.is_traced &= state.is_traced and self._visits < MAX_VISITS
-        for number, position in state.inputs:
+        for number, position in state.inputs[: len(step.received)]:
             if 0 <= position < len(step.received):
                 process.origins[number] = step.received[position]
         for source in state.sources:
             self._add_source(source)
         if step.is_traced:
             starts = {each.number: each for each in state.calls}
-            self._visits += len(state.visits)
+            self._visits += max(
+                len(state.visits), len(control.encode(state.visits)) // _VISIT_BYTES
+            )
             for visit in state.visits:
                 self._add_visit(process, index, visit, starts.pop(visit.call, None))
 
@@ -125,6 +128,8 @@ class ExecutionLog:
             known.raw = raw
         else:
             visit = origins[raw.number] = Visit(index, len(step.visits), call, raw, origins)
+            if call.visits and raw.resumes:
+                visit.beginning = call.visits[-1].beginning or call.visits[-1]
             if not call.visits and call.caller:
                 call.caller.callees = _extended(call.caller.callees, call)
             self._note_receiver(visit, origins.get(raw.waker) if call.visits else call.cause)

@@ -13,12 +13,14 @@ import pytest
 
 from autograder.base.catalog import LABS
 from autograder.base.failure import Failure, Kind, Parts
+from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.verdict import (
     NEEDS_PROCESSES,
     NOT_ATTEMPTED,
     PROPERTY,
     SANDBOX,
     AuditFinding,
+    Function,
     RunStatus,
     TestVerdict,
     Verdict,
@@ -63,6 +65,7 @@ from autograder.grading.tests import enforced_rules
 from autograder.grading.validation import find_blocking_problems, find_private_path
 from autograder.report.code_text import format_excerpt
 from autograder.report.failure_text import LINK, format_failure
+from autograder.report.states.edits import Edits
 from autograder.report.states.failed_run import quote_calls, summarize_state
 from autograder.suites.seeds import runs_of
 from autograder.suites.support.own_layers.repeats import lower_lab
@@ -178,10 +181,10 @@ def _report(
     is_shown = states.may_be_shown(item, verdict, is_worth_replaying(session.runner, reported))
     reported = states.record(session.runner, test, reported, plan, is_shown)
     edits = pages.edits(item, verdict, reported)
-    excerpt = quote_calls(reported, edits)
+    excerpt, state = _quoted(reported, edits)
     verdict = msgspec.structs.replace(
         verdict,
-        state=summarize_state(reported),
+        state=state,
         code=format_excerpt(excerpt),
         excerpt=excerpt,
         diverged=reported.has_diverged,
@@ -200,6 +203,14 @@ def _report(
             fields["test"] = source_of(item.obj)
         item.user_properties.append((FIELDS_PROPERTY, fields))
         fail(item, verdict, text)
+
+
+def _quoted(outcome: Outcome, edits: Edits | None) -> tuple[tuple[Function, ...], str]:
+    """Return a run's code and state. The nodes have reported both, so neither may undo a failure."""
+    try:
+        return quote_calls(outcome, edits), summarize_state(outcome)
+    except Exception as error:
+        return (), line(f"Not shown, because of an internal error: {error!r}", MAX_SENTENCE)
 
 
 def _bind_arguments(item: pytest.Function) -> Test:

@@ -1,21 +1,37 @@
 """The recorded statements of a run, and the links from their values to their origins."""
 
 import asyncio
+import random
 from contextlib import closing
 
 import pytest
 
 from autograder.base.catalog import GIVEN
+from autograder.base.failure import Failure, Kind
 from autograder.cluster import execution_log
 from autograder.cluster.member import Member, Program
 from autograder.cluster.runner import recording
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.settings import Settings
 from autograder.cluster.state_log import StateLog
+from autograder.report.diagram_input import Scene
+from autograder.report.states.code_excerpt import code_excerpt
+from autograder.report.states.edits import Edits
 from autograder.report.states.origins import inputs, saved_by
+from autograder.report.states.rejected_statements import Opening
+from autograder.report.viewer.code import code_of
 from autograder.testing import run_test, suite_of
 from labs.node.hosts import call_recorder
-from labs.node.hosts.control import CallStart, Ending, Report, SourceFile, StepState, Value, Visit
+from labs.node.hosts.control import (
+    CallStart,
+    Change,
+    Ending,
+    Report,
+    SourceFile,
+    StepState,
+    Value,
+    Visit,
+)
 from tests.helpers import write_root
 from tests.mutants.mutants import SOLUTIONS
 from tests.report.viewer.relay import line_of, run
@@ -141,3 +157,47 @@ def test_reported_code_is_sanitized_and_bounded(monkeypatch):
     assert [*log.states.execution.files.values()] == [SourceFile("a.py", ["y" * 199 + "…"])]
     assert (visit.call.function.name, visit.read[0].name) == ("f⏎g", "x")
     assert (second.is_traced, len(second.visits)) == (False, 1)
+
+
+def forged_state(rng):
+    def number():
+        return rng.randrange(12)
+
+    def values():
+        return [
+            Value("x", rng.choice([None, "", "'a long snapshot'"]), number())
+            for _ in range(rng.randrange(3))
+        ]
+
+    calls = [
+        CallStart(
+            number(), "a.py", "f", rng.randrange(3), 3, number(), rng.random() < 0.5, number() - 3
+        )
+        for _ in range(4)
+    ]
+    visits = [
+        Visit(
+            *(number(), number(), rng.randrange(4), rng.randrange(4), number(), rng.random() < 0.3),
+            *(values(), values(), values()),
+            *(rng.choice([*Ending]), rng.choice(["", "1"]), rng.random() < 0.3),
+        )
+        for _ in range(25)
+    ]
+    changes = [Change(("n1", "x"), str(number()), origin=number())]
+    return StepState(
+        [], changes, number(), True, [SourceFile("a.py", ["", "x", " y"])], calls, visits
+    )
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_any_reported_statements_give_an_excerpt_and_a_page(seed):
+    rng, log, node = random.Random(seed), StateLog(), Member("n1", Program())
+    for now in range(6):
+        log.begin_step(node, now)
+        node.up = rng.random() < 0.8
+        log.add(node, Report(now, None, [], [], state=forged_state(rng)), now)
+    scene = Scene("", states=log.states, failure=Failure(rng.choice([*Kind]), moment=9))
+    assert code_of(scene).visits
+    for visit in (each for step in log.states.steps for each in step.visits):
+        excerpt = code_excerpt(log.states, [Opening(visit, "")], [], Edits("", {"a.py": [2]}))
+        assert all(each.file == "a.py" for each in excerpt)

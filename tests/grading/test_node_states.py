@@ -57,6 +57,17 @@ def test_a_picture_that_fails_does_not_hide_the_failure(tmp_path):
     assert all("\nobserved " in each and "\nrepeat " in each for each in (undrawn, unwritten))
 
 
+def test_an_error_in_the_excerpt_does_not_hide_the_failure(tmp_path):
+    plugin = "import autograder.grading.cluster_runs as runs\nruns.quote_calls = lambda *_: {}[4]\n"
+    write_root(tmp_path, {"breaks_code.py": plugin})
+    report = run(
+        f"{REPOSITORY}/{RACE[0]}", *RACE[1:], "-v", "-p", "breaks_code", cwd=tmp_path
+    ).stdout
+    assert "Not shown, because of an internal error: KeyError(4)" in report
+    assert "\nobserved " in report
+    assert "\nrepeat " in report
+
+
 def test_a_stub_is_replayed_only_on_request(tmp_path):
     stub = ("labs/kv::test_missing_key", "--seed", "7", "--host", "inline", "-v")
     plain, requested = run(*stub).stdout, run(*stub, f"--pictures={tmp_path}").stdout

@@ -20,16 +20,10 @@ from autograder.cluster import execution
 from autograder.cluster.execution import Call, Visit
 from autograder.cluster.states import States
 from autograder.report.code_text import bounded, without_comments
+from autograder.report.states.calls import last_in_step, nested_calls, owner_of, path_to
 from autograder.report.states.edits import Edits
-from autograder.report.states.opening import Opening, owner_of
-from autograder.report.states.origins import (
-    NOTHING,
-    inputs,
-    last_in_step,
-    nested_calls,
-    path_to,
-    sources_of,
-)
+from autograder.report.states.origins import NOTHING, inputs, sources_of
+from autograder.report.states.rejected_statements import Opening
 from labs.node.hosts.control import Ending
 
 _MAX_STATEMENTS = 30  # more than any report has room for

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import islice
 
-from autograder.cluster.execution import Call, Origin, Value, Visit, index_of
+from autograder.cluster.execution import Call, Origin, Value, Visit
 from autograder.cluster.states import Field, States
+from autograder.report.states.calls import nested_calls, path_to
 from labs.node.hosts.control import Ending
 
 NOTHING = "", "None"  # as a result
@@ -41,41 +42,6 @@ def _result(call: Call) -> Value | None:
 def is_getter(call: Call) -> bool:
     """Return whether a call has only a `return` and no argument, as a property has."""
     return len(call.visits) == _GETTER_VISITS and bool(call.result) and not call.visits[0].raw.bound
-
-
-def path_to(visit: Visit) -> list[Visit]:
-    """Return the statements of a call that led to one of them, latest first, without the `def`.
-
-    Of a loop, this has only the last iteration.
-    """
-    assert visit.call is not None
-    path, visits, below = [visit], visit.call.visits, visit.call.function.last + 1
-    for index in range(index_of(visit), -1, -1):
-        each = visits[index]
-        ends_loop = index and each.ending is Ending.FALSE and visits[index - 1].first > each.first
-        if each.first < below and not ends_loop:
-            path += [each] * (each.first != visit.first)
-            below = each.first
-    return [each for each in path if each.first != visit.call.function.first or each is visit]
-
-
-def last_in_step(visit: Visit) -> Visit:
-    """Return the last statement that a visit's call runs in the same step.
-
-    A loop that begins its next iteration only to wait, as a ticker does, ends with the previous one.
-    """
-    visits = visit.call.visits if visit.call else [visit]
-    start = end = index_of(visit) if visit.call else 0
-    while end + 1 < len(visits) and visits[end + 1].step == visit.step:
-        end += 1
-    jumps = (n for n in range(end - 1, start - 1, -1) if visits[n].first > visits[n + 1].first)
-    is_idle = visits[end].ending is Ending.WAITS and not visits[end].sent
-    return visits[next(jumps, end) if is_idle else end]
-
-
-def nested_calls(visit: Visit) -> list[Call]:
-    """Return the calls for which a statement has waited, latest first."""
-    return [call for part in visit.whole() for call in part.callees if call.is_nested][::-1]
 
 
 def sources_of(states: States, visit: Visit) -> list[Visit]:

@@ -17,8 +17,9 @@ from autograder.base.sanitize import line
 from autograder.cluster.execution import Call, Origin, Value, Visit
 from autograder.cluster.states import SECTIONS, Field, States
 from autograder.report.diagram_input import Scene
+from autograder.report.states.calls import owner_of
 from autograder.report.states.edits import Edits
-from autograder.report.states.opening import openings, owner_of, with_source
+from autograder.report.states.opening import openings, with_source
 from autograder.report.states.origins import handed_back, inputs, saved_by
 from autograder.report.viewer.code_extent import Extent
 from autograder.report.viewer.code_messages import MessageRow, message_rows

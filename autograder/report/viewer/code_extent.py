@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from autograder.cluster.execution import Origin, Visit
 from autograder.cluster.states import Field, States, Version
-from autograder.report.states.origins import inputs, path_to
+from autograder.report.states.calls import path_to
+from autograder.report.states.origins import inputs
 
 _LINKS = 5  # the statements that are at most this many links from an opening come first
 _BEFORE = 4  # steps before the first opening, for each one after it

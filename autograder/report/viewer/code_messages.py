@@ -9,7 +9,7 @@ import msgspec
 from autograder.base.sanitize import line
 from autograder.cluster.execution import Origin
 from autograder.report.diagram_input import Scene, decode_body
-from autograder.report.states.origins import last_in_step
+from autograder.report.states.calls import last_in_step
 
 _MAX_BODY, _MAX_NAME = 300, 40  # characters
 _MAX_DECODED = 20_000  # bytes
