@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 
@@ -13,14 +12,13 @@ from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span, find_spans
 from autograder.report.events.timeline import LaneIndexes, Timeline
 from autograder.suites.shards.harness.configs import KEY, shard_of
-from autograder.testkit import Event
+from autograder.suites.shards.pictures.observer import Observer
 
 _CLIENT_REQUESTS = "get", "put"
 # a group's replies on gaining and losing a shard
 _INSTALLED, _FROZEN = ("install_ok", "freeze_ok")
 _CONTROLLER_REQUESTS = "freeze", "install", "delete"
 _OWNERSHIP_LABELS = {_INSTALLED: "now owns {}", _FROZEN: "no longer owns {}"}
-_CONFIG_NUMBER = re.compile(rb'"config": *(\d{1,18})\b')
 
 
 def has_shard_moves(scene: Scene) -> bool:
@@ -49,25 +47,16 @@ class ShardsTimeline(Timeline):
             )
 
     def _first_replies(self) -> Iterator[int]:
-        """Yield the event indexes of the freeze and install replies at which this shard changed hands.
-
-        The trace does not show which shards a group serves, so that is inferred from these replies.
-        A group also acknowledges late and repeated requests, which change nothing and are skipped.
-        """
-        configs = {
-            (each.src, each.msg_id): int(found[1])
-            for event in self.scene.events
-            if (each := event.message) and each.type in _CONTROLLER_REQUESTS
-            if (found := _CONFIG_NUMBER.search(bytes(each.line)))
+        """Yield the event indexes of the freeze and install replies at which this shard changed hands."""
+        observer = Observer(say=lambda _: None)
+        effective = {
+            e.message.number for e in self.scene.events if observer.follow(e) and e.message
         }
-        latest = 0, False  # a configuration, and whether its install has been acknowledged
-        for number, moment in enumerate(self.events):
-            reply = moment.source.message if isinstance(moment.source, Event) else moment.source
-            if reply and moment.name in _OWNERSHIP_LABELS and moment.key == self.shard:
-                step = configs.get((reply.dest, reply.in_reply_to), 0), moment.name == _INSTALLED
-                if step > latest:
-                    latest = step
-                    yield number
+        for number, event in enumerate(self.events):
+            is_handover = event.name in _OWNERSHIP_LABELS and event.key == self.shard
+            if is_handover and event.message in effective:
+                effective.remove(event.message)  # the network may deliver it twice
+                yield number
 
     def _shard(self) -> str:
         """Return the shard that the failure concerns, or else that of the last key requested, or ""."""

@@ -44,16 +44,19 @@ class Observer:
         self._changed: dict[str, str] = {}  # by group, the server whose reply has changed it
         self._narrated: dict[str, list[Phase]] = {}
 
-    def follow(self, event: Event) -> None:
-        """Note an event."""
+    def follow(self, event: Event) -> bool:
+        """Note an event, and return whether it is the first reply to a step of a shard's move."""
         if (request := self._requests.follow(event)) is None or (reply := event.message) is None:
-            return
+            return False
         if group := group_of(reply.src):
             self._narrated.setdefault(group, self._phases(group))
-            self.holdings.on_reply(group, request, decode_body(reply), event.now)
             self._changed[group] = reply.src
-        elif request.body.get("key") == KEY:
+            before = [*self.holdings.copies[group]]
+            self.holdings.on_reply(group, request, decode_body(reply), event.now)
+            return self.holdings.copies[group] != before
+        if request.body.get("key") == KEY:
             self._on_store_reply(request, reply)
+        return False
 
     def update(self) -> None:
         """Redraw the groups that have replied, and narrate each one's steps once all have replies."""
@@ -83,9 +86,8 @@ class Observer:
         if not isinstance(text := carrier.get("value"), str) or not (config := config_in(text)):
             return
         if config != self.config:
-            if (
-                reply.type == "get_ok" and self.config
-            ):  # the test has rearranged its scripted groups
+            if reply.type == "get_ok" and self.config:
+                # The test has rearranged its scripted groups.
                 self.holdings, self._rows, self._narrated, self._changed = Holdings(), {}, {}, {}
             self.config, self.config_row = config, grid.config_row(config)
         if reply.type == "put_ok":
