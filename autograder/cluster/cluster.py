@@ -335,7 +335,10 @@ class Cluster(Simulation):
         call = MethodCall(name, args)
         self.trace.record(Event(self.engine.now, "ask", member.id, detail=str(call), call=call))
         value, returned = await self.invocations.ask(member, name, args)
-        return decode_result(member.id, name, value, type, returned.type_name)
+        result = decode_result(member.id, name, value, type, returned.type_name)
+        if isinstance(result, tuple):
+            call.result, call.returned = result, len(self.trace.events)
+        return result
 
     async def ended(self, member: Member, within: float) -> None:
         """Wait until a node has exited or crashed.

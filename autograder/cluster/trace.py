@@ -6,7 +6,7 @@ import enum
 import hashlib
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import Any, NamedTuple
+from typing import Any
 
 import msgspec
 
@@ -49,11 +49,20 @@ class Message(msgspec.Struct, frozen=True, gc=False):
         return msgspec.json.decode(self.line)["body"]
 
 
-class MethodCall(NamedTuple):
-    """A test's direct call of a node's method."""
+class MethodCall(msgspec.Struct):
+    """A test's direct call of a node's method.
+
+    Attributes:
+        name: The name of the method.
+        args: Its arguments.
+        result: Its result, if the test has declared that as a tuple, such as a server's status.
+        returned: The number of events in the trace when that result arrived.
+    """
 
     name: str
     args: tuple[Any, ...]
+    result: tuple[Any, ...] = ()
+    returned: int = 0
 
     def __str__(self) -> str:
         return format_call(self.name, *self.args)

@@ -16,7 +16,9 @@ from autograder.cluster.runner.variants import variants_of
 from autograder.report.diagram_input import Scene
 from autograder.report.viewer.observing import observe
 from autograder.testing import suite_of
+from tests.helpers import write_root
 from tests.mutants.mutants import SOLUTIONS
+from tests.mutants.recorded import failed_run, scene_of
 from tests.play.raft_games import log_of
 from tests.report.scenes import MS
 from tests.report.viewer.stages import actors_at, rows_at, sentences
@@ -54,6 +56,19 @@ def test_a_role_is_in_doubt_after_a_message_of_a_later_term():
     story.appends(5, "n2", "n1", 2, (0, 0), success=None)
     n1, _ = actors_at(failing(story), 9 * MS)
     assert (n1.status, n1.note, n1.look) == ("leader?", "term 1?", "")
+
+
+def test_a_leader_that_ignores_a_later_term_is_not_drawn_as_a_follower(tmp_path):
+    files = {f"raft/{e.name}": e.read_text() for e in SOLUTIONS.glob("raft/*.py")}
+    files["raft/raft.py"] = files["raft/raft.py"].replace(
+        "        return self._role is Role.LEADER", "        return bool(self._match_index)"
+    )
+    name = "test_leader_hears_of_a_later_term"
+    scene = scene_of(name, failed_run("raft", name, write_root(tmp_path, files)))
+    reply = next(e for e in reversed(scene.events) if (e.kind, e.node) == ("send", "n1"))
+    n1 = actors_at(observe("raft", scene), reply.now)[0]
+    assert "leads=True" in scene.seen
+    assert (reply.message.type, n1.status) == ("vote", "leader")
 
 
 def test_a_command_appears_when_it_is_submitted_if_the_leader_later_shows_it():

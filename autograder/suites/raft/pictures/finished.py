@@ -1,6 +1,6 @@
 """The observer of a run that has ended.
 
-A game passes the result of each `submit` to its observer, but a trace has only the call. In a finished
+A game passes the result of each `submit` to its observer, but a trace has only that call. In a finished
 run, the entry that the leader later sends or applies shows the result.
 """
 
@@ -10,10 +10,11 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from autograder.base.wording import short
+from autograder.cluster.trace import MethodCall
 from autograder.report.events.lanes import natural_key
 from autograder.suites.raft.harness import wire
 from autograder.suites.raft.pictures.logs import LogEntry, Place, entries_of
-from autograder.suites.raft.pictures.observer import MAX_NUMBER, Observer, decode
+from autograder.suites.raft.pictures.observer import MAX_NUMBER, Observer, Status, decode
 from autograder.testkit import Event
 
 
@@ -32,16 +33,40 @@ class FinishedObserver(Observer):
         ids = sorted({*self.talking, *self.sizes}, key=natural_key)
         super().__init__(ids, scripted=self.talking - self.sizes.keys())
         self._accepted = dict(_accepted_commands(events)) if self.talking else {}
+        self._statuses = _statuses(events)
         self._position = -1
 
     def read(self, event: Event) -> None:
         """Follow the next event of the trace."""
-        super().read(event)
         self._position += 1
+        for id, status in self._statuses.get(self._position, ()):
+            if id in self.servers and status.term >= (self.servers[id].term or 0):
+                self.note_status(id, status)
+        super().read(event)
         if entry := self._accepted.get(self._position):
             server = self.servers[event.node]
             if (server.role, server.term) == ("leader", entry.term):
                 self.note_accepted(event.node, entry)
+
+
+def _statuses(events: Sequence[Event]) -> dict[int, list[tuple[str, Status]]]:
+    """Return the servers' answers to the test's `look`, by the position of the event that each precedes.
+
+    A reply in a later term suggests that a leader has stepped down. If it claims to lead at the next look,
+    and has done nothing in between, it has not. That status therefore precedes the reply.
+    """
+    found = defaultdict(list)
+    latest: dict[str, tuple[int, Event]] = {}  # by server
+    for position, event in enumerate(events):
+        match event.call:
+            case MethodCall("look", _, (int(term), bool(leads)), returned) if term <= MAX_NUMBER:
+                before, last = latest.get(event.node, (position, event))
+                has_replied = last.kind == "send" and last.message and last.message.in_reply_to
+                is_earlier = leads and has_replied and returned == position + 1
+                found[before if is_earlier else returned].append((event.node, Status(term, leads)))
+            case None:
+                latest[event.node] = position, event
+    return found
 
 
 def _accepted_commands(events: Sequence[Event]) -> Iterator[tuple[int, LogEntry]]:

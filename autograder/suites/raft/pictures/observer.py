@@ -33,12 +33,12 @@ _NUMBERS = "term", "prev_log_index", "last_included_index", "last_log_index"
 
 
 class Status(NamedTuple):
-    """The result of `status` in `apps/game_member.py`."""
+    """The result of `status` in `apps/game_member.py`. A test's `look` has only the first two."""
 
     term: int
     leads: bool
-    compacted: int
-    keeps_snapshot: bool
+    compacted: int = 0
+    keeps_snapshot: bool = False
 
 
 @dataclass
