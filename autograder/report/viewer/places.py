@@ -31,9 +31,7 @@ def places_of(clients: Sequence[str], nodes: Sequence[str], hub: str) -> dict[st
         groups.setdefault(node.rstrip(digits), []).append(node)
     margin = _CROWD_MARGIN if clients else 0
     if not is_crowded(clients, nodes):
-        right = (
-            [_on_arc(y, len(nodes)) for y in _spread(len(nodes))] if clients else _alone(len(nodes))
-        )
+        right = _beside_clients(len(nodes), bool(hub)) if clients else _alone(len(nodes))
     elif not hub and _fits_grid([len(each) for each in groups.values()]):
         return places | _grid([*groups.values()], margin)
     else:
@@ -70,9 +68,15 @@ def _oval(number: int, aspect: float) -> list[Place]:
     ]
 
 
-def _on_arc(y: int, number: int) -> Place:
-    """Bend a column of nodes, so that the link between two of them passes no other."""
-    return Place(100 if number < 3 else round(72 + 28 * math.sin(math.pi * y / 100)), y, "right")
+def _beside_clients(number: int, has_hub: bool) -> list[Place]:
+    """Return a column of nodes. It is bent, so that the link between two of them passes no other."""
+    if number < 3:
+        return [Place(100, y, "right") for y in _spread(number)]
+    if has_hub:
+        return [Place(45, 50, "above"), *(Place(100, y, "right") for y in _spread(number - 1))]
+    return [
+        Place(round(60 + 40 * math.sin(math.pi * y / 100)), y, "right") for y in _spread(number)
+    ]
 
 
 def _grid(groups: Sequence[Sequence[str]], left: int) -> dict[str, Place]:

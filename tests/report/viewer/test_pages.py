@@ -2,6 +2,7 @@
 
 from contextlib import contextmanager
 from dataclasses import replace
+from itertools import combinations
 
 import msgspec
 import pytest
@@ -244,3 +245,21 @@ def test_static_svg_is_shown_in_print_and_without_scripts(reader):
             assert watched.page.locator(".run-static > svg .evidence").first.is_visible()
             assert watched.page.locator(".run-finding").is_visible()
             assert watched.page.locator(".run-panes").is_hidden()
+
+
+@pytest.mark.slow
+def test_no_label_covers_another(opened):
+    story = scenes.started("n1", "n2", "n3")
+    for name in ("first_request", "second_request"):
+        story.sends(1, "n1", "n2", {"type": name}, 9)
+        story.sends(1, "n1", "n3", {"type": name}, 9)
+    rejected = (Rejected(Action.SENT, "n1", 1_000, message=1),)
+    scene = story.scene("test", seen="wrong", failure=Failure(Kind.SAFETY, rejected=rejected))
+    with opened(run_page("", scene)) as viewer:
+        labels = viewer.page.locator(".play-packet:not(.is-routine)").all()
+        boxes = [each.bounding_box() for each in labels]
+        assert viewer.page.locator(".play-packet").count() == 4
+        assert viewer.text(".play-packet[aria-pressed=true]:not(.is-routine)") == "first_request"
+    for a, b in combinations(boxes, 2):
+        axes = ("x", "width"), ("y", "height")
+        assert any(a[at] + a[size] <= b[at] or b[at] + b[size] <= a[at] for at, size in axes)

@@ -10,6 +10,12 @@ const CLEARANCE = 36, LANE = 8; // pixels from a disc's center, and from the mid
 const CUT_AT = 0.45, FARTHEST = 0.85; // fractions of the way, for a message that the network loses and for any that has not arrived
 const MAX_LABELS = 4; // in a test's run, whose bursts would cover the stage. In a crowd, only the cursor's or the latest messages have one.
 const CLEAR = [0.35, 0.65]; // the range of fractions in which a label covers no disc
+const LETTER = 7, PADDING = 24, HEIGHT = 24; // pixels, for an estimate of a label's size
+
+/** @typedef {{x: number, y: number, width: number}} Box A label's center and width. */
+
+/** @type {(a: Box, b: Box) => boolean} */
+const overlap = (a, b) => Math.abs(a.x - b.x) < (a.width + b.width) / 2 && Math.abs(a.y - b.y) < HEIGHT;
 
 /**
  * Return the fraction of its way that a message has traveled.
@@ -61,6 +67,8 @@ export class Packets {
     const labeled = new Set([pinned, ...(!isCrowded ? notable : pinned ? [] : notable.slice(-2))]);
     /** @type {Map<string, number>} */
     const sharing = new Map();
+    /** @type {Box[]} */
+    const boxes = [];
     for (const [flight, { button, trail }] of this.drawn) {
       const route = `${flight.src} ${flight.dest}`, position = sharing.get(route) ?? 0;
       if (!isFast(flight) && (!isCrowded || labeled.has(flight))) sharing.set(route, position + 1);
@@ -71,7 +79,11 @@ export class Packets {
       const isStill = rate > 0 && !isHeld(flight, time) && (isFast(flight) || prefersStillness());
       const [x, y] = along(isStill && !isLost ? 0.5 : progress), [x1, y1] = along(0), [x2, y2] = isStill && !isLost ? along(1) : [x, y];
       const opacity = isFast(flight) && hasEnded ? String(1 - (time - (flight.ended ?? time)) / lookBack) : "";
-      const look = `is-${flight.label.kind ?? "request"}${labeled.has(flight) ? "" : " is-routine"}${isLost ? " is-lost" : ""}`;
+      // In a test's run, a label that would cover another becomes a dot. The cursor's is drawn first.
+      const box = { x, y, width: flight.label.text.length * LETTER + PADDING * (isLost ? 1.5 : 1) };
+      const hasLabel = labeled.has(flight) && !(reel.recording.details && boxes.some((each) => overlap(each, box)));
+      if (hasLabel) boxes.push(box);
+      const look = `is-${flight.label.kind ?? "request"}${hasLabel ? "" : " is-routine"}${isLost ? " is-lost" : ""}`;
       setAttributes(button, { class: `play-packet ${look}${isHeld(flight, time) ? " is-held" : ""}`, "aria-pressed": flight.number === selected });
       Object.assign(button.style, { transform: `translate(${x}px, ${y}px) translate(-50%, -50%)`, opacity });
       setAttributes(trail, { class: look, x1, y1, x2, y2 }).style.opacity = opacity;
