@@ -119,7 +119,8 @@ def _describe(
         frames.append(Frame(_bounded(roots.shorten(file)), line, "<module>", _source(file, line)))
         hint = f"The error is at column {problem.offset}." if problem.offset else ""
     elif own and not isinstance(problem, ROUTINE):
-        is_direct = own[-1].tb_next is None
+        inner = own[-1].tb_next  # a module such as `asyncio` may raise from its `__getattr__`
+        is_direct = inner is None or inner.tb_frame.f_code.co_name == "__getattr__"
         hint = hint_for(problem, own[-1].tb_frame, _expression(own[-1]), is_direct)
     text = describe_exception(problem, roots)
     return Raised(_bounded(text), _folded(frames), _bounded(hint), link)
