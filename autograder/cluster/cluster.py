@@ -15,7 +15,7 @@ from autograder.cluster.member import Member, Program
 from autograder.cluster.replay import Loop
 from autograder.cluster.sessions import Session, decode_result
 from autograder.cluster.simulation import ResultT, Simulation
-from autograder.cluster.trace import Event, Message, MethodCall
+from autograder.cluster.trace import Answer, Event, Message, MethodCall
 from labs.node.hosts.control import SessionSpec
 from labs.node.messages import Request
 
@@ -332,12 +332,12 @@ class Cluster(Simulation):
             SessionLost: If the node is down, or crashes before the method returns.
             NodeFault: If the result is not of the expected type.
         """
-        call = MethodCall(name, args)
-        self.trace.record(Event(self.engine.now, "ask", member.id, detail=str(call), call=call))
+        call, answer, now = MethodCall(name, args), Answer(), self.engine.now
+        self.trace.record(Event(now, "ask", member.id, detail=str(call), call=call, answer=answer))
         value, returned = await self.invocations.ask(member, name, args)
         result = decode_result(member.id, name, value, type, returned.type_name)
         if isinstance(result, tuple):
-            call.result, call.returned = result, len(self.trace.events)
+            answer.values, answer.position = result, len(self.trace.events)
         return result
 
     async def ended(self, member: Member, within: float) -> None:

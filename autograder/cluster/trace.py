@@ -6,7 +6,7 @@ import enum
 import hashlib
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -49,23 +49,26 @@ class Message(msgspec.Struct, frozen=True, gc=False):
         return msgspec.json.decode(self.line)["body"]
 
 
-class MethodCall(msgspec.Struct):
-    """A test's direct call of a node's method.
-
-    Attributes:
-        name: The name of the method.
-        args: Its arguments.
-        result: Its result, if the test has declared that as a tuple, such as a server's status.
-        returned: The number of events in the trace when that result arrived.
-    """
+class MethodCall(NamedTuple):
+    """A test's direct call of a node's method."""
 
     name: str
     args: tuple[Any, ...]
-    result: tuple[Any, ...] = ()
-    returned: int = 0
 
     def __str__(self) -> str:
         return format_call(self.name, *self.args)
+
+
+class Answer(msgspec.Struct):
+    """The result of a `MethodCall`, which is filled in when it arrives.
+
+    Attributes:
+        values: The result if it is a tuple, such as a server's status. Other results are not kept.
+        position: The number of events in the trace at that time.
+    """
+
+    values: tuple[Any, ...] = ()
+    position: int = 0
 
 
 class Reason(enum.Enum):
@@ -98,6 +101,7 @@ class Event(msgspec.Struct, frozen=True, gc=False):
         reason: The `Reason` for a `crash`, `exit` or `drop`, if it is one of those.
         links: For a `cut` or `heal` event, the links on which the fault drops every message.
         exit_code: The code of an `exit` event, if the program has exited by itself.
+        answer: The result of an `ask` event, for pictures.
     """
 
     now: int
@@ -111,6 +115,7 @@ class Event(msgspec.Struct, frozen=True, gc=False):
     reason: Reason | None = None
     exit_code: int | None = None
     links: tuple[Link, ...] = ()
+    answer: Answer | None = None
 
     @property
     def program(self) -> str:

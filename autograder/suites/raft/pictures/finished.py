@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from autograder.base.wording import short
-from autograder.cluster.trace import MethodCall
+from autograder.cluster.trace import Answer
 from autograder.report.events.lanes import natural_key
 from autograder.suites.raft.harness import wire
 from autograder.suites.raft.pictures.logs import LogEntry, Place, entries_of
@@ -40,7 +40,7 @@ class FinishedObserver(Observer):
         """Follow the next event of the trace."""
         self._position += 1
         for id, status in self._statuses.get(self._position, ()):
-            if id in self.servers and status.term >= (self.servers[id].term or 0):
+            if id in self.servers and (self.servers[id].term or 0) <= status.term <= MAX_NUMBER:
                 self.note_status(id, status)
         super().read(event)
         if entry := self._accepted.get(self._position):
@@ -58,8 +58,8 @@ def _statuses(events: Sequence[Event]) -> dict[int, list[tuple[str, Status]]]:
     found = defaultdict(list)
     latest: dict[str, tuple[int, Event]] = {}  # by server
     for position, event in enumerate(events):
-        match event.call:
-            case MethodCall("look", _, (int(term), bool(leads)), returned) if term <= MAX_NUMBER:
+        match event.answer:
+            case Answer((int(term), bool(leads)), returned) if event.calls("look"):
                 before, last = latest.get(event.node, (position, event))
                 has_replied = last.kind == "send" and last.message and last.message.in_reply_to
                 is_earlier = leads and has_replied and returned == position + 1
