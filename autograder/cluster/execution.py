@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple, TypeAlias
 
 from autograder.base.sanitize import line
+from autograder.cluster.crash_points import FileAccess
 from labs.node.hosts import control
 from labs.node.hosts.call_recorder import MAX_VALUES
 from labs.node.hosts.control import Ending
@@ -196,7 +197,7 @@ class Execution:
         receivers: The first statement that each delivery of a message ran, or else its step.
         responders: The statement that ended each operation, by its index in the history.
         actors: The statement behind each notification and file operation, by its index in the trace.
-        disk_uses: The verb and the statement of each disk operation, in order.
+        disk_uses: Each disk operation with its statement, in order.
     """
 
     files: dict[str, control.SourceFile] = field(default_factory=dict)
@@ -204,7 +205,7 @@ class Execution:
     receivers: dict[int, list[Visit]] = field(default_factory=dict)
     responders: dict[int, Visit] = field(default_factory=dict)
     actors: dict[int, Visit] = field(default_factory=dict)
-    disk_uses: list[tuple[str, Visit]] = field(default_factory=list)
+    disk_uses: list[tuple[FileAccess, Visit]] = field(default_factory=list)
 
     def source(self, visit: Visit) -> list[str]:
         """Return the lines of a statement."""

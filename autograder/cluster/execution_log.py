@@ -97,8 +97,7 @@ class ExecutionLog:
         elif event.kind in ("disk", "file") and event.access and process.waiter:
             self._execution.actors[index] = process.waiter
             if event.kind == "disk":
-                verb = event.access.event.removeprefix("disk.")
-                self._execution.disk_uses.append((verb, process.waiter))
+                self._execution.disk_uses.append((event.access, process.waiter))
 
     def note_input(self, index: int) -> None:
         """Record that a step receives its messages. No statement has handled them yet."""

@@ -40,7 +40,8 @@ def path_to(visit: Visit) -> list[Visit]:
     path, visits, below = [visit], visit.call.visits, visit.call.function.last + 1
     for index in range(index_of(visit), -1, -1):
         each = visits[index]
-        ends_loop = index and each.ending is Ending.FALSE and visits[index - 1].first > each.first
+        is_skipped = each.ending in (Ending.FALSE, Ending.EXHAUSTED)
+        ends_loop = index and is_skipped and visits[index - 1].first > each.first
         if each.first < below and not ends_loop:
             path += [each] * (each.first != visit.first)
             below = each.first

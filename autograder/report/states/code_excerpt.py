@@ -1,8 +1,8 @@
 """The lines of the student's code that a failure report quotes.
 
 The rule: half of the rows go to the lines that led to the rejected event, and half to the last writers of
-the fields that those lines read or changed, each from the latest backward. Lines in functions that
-changed since the last pass go first.
+the fields and files that those lines read or changed, each from the latest backward. Lines in functions
+that changed since the last pass go first.
 
 A helper that changed nothing therefore appears only as its result, and a timer that only slept does not
 appear at all. The excerpt is evidence, and blames no line.
@@ -22,13 +22,14 @@ from autograder.cluster.states import States
 from autograder.report.code_text import bounded, without_comments
 from autograder.report.states.calls import last_in_step, nested_calls, owner_of, path_to
 from autograder.report.states.edits import Edits
-from autograder.report.states.origins import NOTHING, inputs, sources_of
+from autograder.report.states.origins import NOTHING, WRITE, file_writers, inputs, sources_of
 from autograder.report.states.rejected_statements import Opening
 from labs.node.hosts.control import Ending
 
 _MAX_STATEMENTS = 30  # more than any report has room for
 _MAX_FOLLOWED = 200  # statements whose values are followed
 _MAX_VALUES = 200  # characters
+_LONG_VALUE = 40  # characters; such a value comes last, because the end of a row may be cut
 _MIN_WAIT = 10_000  # microseconds; a shorter one is the usual delay of the network or the disk
 
 
@@ -102,11 +103,13 @@ def _helpers(visits: Iterable[Visit]) -> Iterator[Visit]:
 def _last_writers(states: States, lead: list[Visit]) -> list[Visit]:
     """Return the last changes of what some lines read, and the writes of their helpers, latest first."""
     helpers = [*islice(_helpers(lead), _MAX_FOLLOWED)]
-    saving = {visit.call for verb, visit in states.execution.disk_uses if verb == "append"}
+    saving = {visit.call for access, visit in states.execution.disk_uses if access.event == WRITE}
     effective = saving.union(each.call for each in helpers if each.raw.changed)
     origins = {each.origin for visit in [*lead, *helpers] for each in inputs(visit)}
     writers = {each for each in origins if isinstance(each, Visit) and each.raw.changed}
     writers |= {e for e in helpers if e.raw.changed or (e.raw.stores and e.call in effective)}
+    saved = file_writers(states)
+    writers |= {saved[each] for each in [*lead, *helpers] if each in saved and saved[each].call}
     chosen = {_responsible(each) for each in writers if not _is_first_value(states, each)}
     return sorted(chosen, key=lambda each: each.order, reverse=True)
 
@@ -125,7 +128,8 @@ def _responsible(writer: Visit) -> Visit:
 
 def _is_setter(call: Call) -> bool:
     """Return whether a call has only stored its arguments, without any decision of its own."""
-    if not call.is_nested or any(e.ending in (Ending.TRUE, Ending.FALSE) for e in call.visits):
+    decisions = Ending.TRUE, Ending.FALSE, Ending.EXHAUSTED
+    if not call.is_nested or any(each.ending in decisions for each in call.visits):
         return False
     arguments = {each.text for each in call.visits[0].raw.bound}
     return all(each.text in arguments for visit in call.visits for each in visit.raw.changed)
@@ -177,6 +181,7 @@ def _values(states: States, visit: Visit, text: str) -> str:
     effects = [*_outcome(states, visit), *map(_describe_change, changes)]
     effects += [f"{each.name} = {each.text}" for each in visit.bound]
     read = [f"{each.name} = {each.text}" for each in inputs(visit) if each.text]
+    read.sort(key=lambda each: len(each) > _LONG_VALUE)
     effects += ["changed nothing"] * (
         visit.raw.stores and not effects and text.lstrip().startswith("del ")
     )
@@ -195,10 +200,11 @@ def _describe_change(value: execution.Value) -> str:
 
 def _outcome(states: States, visit: Visit) -> Iterator[str]:
     assert visit.call is not None
-    is_loop = states.execution.source(visit)[0].lstrip().startswith(("for ", "async for "))
     match visit.ending:
         case Ending.TRUE | Ending.FALSE:
-            yield "no items" if is_loop else visit.ending.name.lower()
+            yield visit.ending.name.lower()
+        case Ending.EXHAUSTED:
+            yield "no items"
         case Ending.RETURNED if visit.result not in NOTHING:
             yield f"returned {visit.result}"
         case Ending.RAISED:

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import islice
 
+from autograder.cluster.crash_points import FileAccess
 from autograder.cluster.execution import Call, Origin, Value, Visit
 from autograder.cluster.states import Field, States
 from autograder.report.states.calls import nested_calls, path_to
 from labs.node.hosts.control import Ending
 
 NOTHING = "", "None"  # as a result
+WRITE = "disk.append"  # as the event of a `FileAccess`
 _MAX_SOURCES = 12
 _GETTER_VISITS = 2  # its `def` and its `return`
 _MIN_SNAPSHOT = 12  # characters; shorter strings are often equal by chance
@@ -19,19 +21,22 @@ _MIN_SNAPSHOT = 12  # characters; shorter strings are often equal by chance
 def inputs(visit: Visit) -> list[Value]:
     """Return the values that a statement has read, and then the results of the functions that it called."""
     parts = visit.whole()
-    results = (_result(call) for part in parts for call in part.callees if call.is_nested)
-    values = [*parts[0].read, *filter(None, results)]
+    is_condition = visit.ending in (Ending.TRUE, Ending.FALSE)
+    callees = (call for part in parts for call in part.callees if call.is_nested)
+    values = [*parts[0].read, *filter(None, (_result(each, is_condition) for each in callees))]
     return [*{each.name: each for each in values}.values()]
 
 
-def _result(call: Call) -> Value | None:
-    """Describe a call's result. A function that only passes a value on, such as a property, is skipped."""
-    name, last = call.function.name, call.visits[-1]
-    if (result := call.result) is None:
-        is_raised = last.ending is Ending.RAISED
-        return Value(f"{name}()", f"raised {last.result}", last, None) if is_raised else None
-    if result.result in NOTHING and not result.read:
-        return None
+def _result(call: Call, is_tested: bool) -> Value | None:
+    """Describe a call's result. A function that only passes a value on, such as a property, is skipped.
+
+    None is a result only if a condition tests it, which reveals a forgotten `return`.
+    """
+    name, last, result = call.function.name, call.visits[-1], call.result
+    if result is None and last.ending is Ending.RAISED:
+        return Value(f"{name}()", f"raised {last.result}", last, None)
+    if result is None or (result.result in NOTHING and not result.read):
+        return Value(f"{name}()", "None", last, None) if is_tested and call.is_over else None
     if is_getter(call):
         passed = inputs(result)
         is_same = len(passed) == 1 and passed[0].text == result.result and passed[0].origin
@@ -92,14 +97,14 @@ def saved_by(states: States) -> Iterator[tuple[Field, Visit, Visit]]:
     The saver is the write that is nearest to the change that last gave the field this value. If the
     field never had it, it is the node's last write.
     """
-    uses: dict[str, list[tuple[str, Visit]]] = {}
+    uses: dict[str, list[tuple[FileAccess, Visit]]] = {}
     for use in states.execution.disk_uses:
-        uses.setdefault(states.steps[use[1].step].node, []).append(use)
+        uses.setdefault(use[0].node, []).append(use)
     for index, step in enumerate(states.steps):
         if not states.is_restart(index):
             continue
         own, crash = uses.get(step.node, []), states.baseline(index)
-        writes = [visit for verb, visit in own if verb == "append" and visit.step <= crash]
+        writes = [visit for access, visit in own if access.event == WRITE and visit.step <= crash]
         restored = _dependents(step.visits, {visit for _, visit in own if visit.step == index})
         for field in step.changed if writes else ():
             version = field.version(index)
@@ -111,6 +116,18 @@ def saved_by(states: States) -> Iterator[tuple[Field, Visit, Visit]]:
                     version.origin,
                     _nearest(writes, changes[-1]) if changes else writes[-1],
                 )
+
+
+def file_writers(states: States) -> dict[Visit, Visit]:
+    """Return, for each statement that reads a file, the last one that wrote or replaced that file."""
+    latest: dict[tuple[str, str], Visit] = {}  # by node and file
+    found = {}
+    for access, visit in states.execution.disk_uses:
+        if access.event in (WRITE, "disk.replace"):
+            latest[access.node, access.target or access.path] = visit
+        elif access.event == "disk.read" and (writer := latest.get((access.node, access.path))):
+            found[visit] = writer
+    return found
 
 
 def handed_back(states: States) -> Iterator[tuple[str, Visit, Visit]]:

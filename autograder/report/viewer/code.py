@@ -17,10 +17,10 @@ from autograder.base.sanitize import line
 from autograder.cluster.execution import Call, Origin, Value, Visit
 from autograder.cluster.states import SECTIONS, Field, States
 from autograder.report.diagram_input import Scene
-from autograder.report.states.calls import owner_of
+from autograder.report.states.calls import nested_calls, owner_of
 from autograder.report.states.edits import Edits
 from autograder.report.states.opening import openings, with_source
-from autograder.report.states.origins import handed_back, inputs, saved_by
+from autograder.report.states.origins import file_writers, handed_back, inputs, saved_by
 from autograder.report.viewer.code_extent import Extent
 from autograder.report.viewer.code_messages import MessageRow, message_rows
 
@@ -39,6 +39,7 @@ class Role(enum.IntEnum):
     SENT = 4
     WOKEN = 5  # the link is the message or the statement that ended a wait
     SAVED = 6  # a value from the disk or a snapshot; the link is the statement that saved it
+    WOKE = 7  # the link is the statement whose wait this one ended
 
 
 class StepKind(enum.IntEnum):
@@ -171,6 +172,9 @@ class _Encoder:
                 self._saved.setdefault(restorer, []).append(Value(field.name, None, saver, None))
         for name, header, saver in handed_back(states):
             self._saved.setdefault(header, []).append(Value(name, None, saver, None))
+        for reader, saver in file_writers(states).items():
+            self._saved.setdefault(reader, [Value("the file", None, saver, None)])
+        self._woken = {_waker(each): each for each in reversed(self.visits) if each.raw.waker}
 
     def text(self, text: str | None) -> int:
         return self.texts.setdefault(text, len(self.texts))
@@ -225,8 +229,10 @@ class _Encoder:
             yield Role.CALLED, Value(f"{call.function.name}()", None, call.visits[-1], None)
         for number in [each for part in parts for each in part.sent][-_MAX_CALLEES:]:
             yield Role.SENT, Value("", None, number, None)
-        if (waker := visit.waker) is not None and not any(each.is_nested for each in callees):
+        if (waker := _waker(visit)) is not None:
             yield Role.WOKEN, Value("", None, waker, None)
+        if woken := self._woken.get(visit):
+            yield Role.WOKE, Value("", None, woken, None)
 
     def fields(self, fields: Iterable[Field], parent: int = -1) -> Iterator[list[int]]:
         for field in fields:
@@ -237,3 +243,8 @@ class _Encoder:
                 index, self._fields = self._fields, self._fields + 1
                 yield row
                 yield from self.fields(field.children.values(), index)
+
+
+def _waker(visit: Visit) -> Origin:
+    """Return what has ended a statement's own wait. If it waits in a callee, that has the link."""
+    return None if visit.waker is None or nested_calls(visit) else visit.waker

@@ -170,7 +170,7 @@ class Call:
                 pending.pop()
                 self.visit = self._previous
         elif is_skipped and (kind in _LOOPS or kind in _CONDITIONS):
-            visit.ending = Ending.FALSE
+            visit.ending = Ending.FALSE if kind in _CONDITIONS else Ending.EXHAUSTED
         else:
             if kind in _CONDITIONS and following in statement.body:
                 visit.ending = Ending.TRUE

@@ -239,10 +239,11 @@ class Ending(enum.IntEnum):
 
     DONE = 0
     TRUE = 1  # a condition
-    FALSE = 2  # a condition, or a loop without a further item
+    FALSE = 2
     RETURNED = 3
     RAISED = 4
     WAITS = 5
+    EXHAUSTED = 6  # a `for` without a further item
 
 
 class Visit(msgspec.Struct, array_like=True, gc=False):

@@ -114,6 +114,22 @@ class Server(Account, Node):
                 await asyncio.sleep(0.01)
         asyncio.get_running_loop().call_soon(self.spawn, ticker())
 
+    async def forgetful(self):
+        for key in self.keys():
+            self.balance = key
+        if self.is_new("a long description that fills the row of values"):
+            self.balance = 1
+
+    def keys(self):
+        yield from ()
+
+    def is_new(self, text):
+        text == ""
+
+    async def load(self):
+        data = self.disk.open("balance", "rb").read()
+        return data.decode()
+
 @dataclass(frozen=True)
 class Nag(Message):
     pass
@@ -156,6 +172,16 @@ def marked(code, name):
     """Return the values of each line that ran in a quoted function."""
     function = next(each for each in code if f" ran {name} in " in each.heading)
     return {each.number: each.values for each in function.lines if each.ran}
+
+
+def test_a_condition_shows_that_its_helper_returned_nothing(excerpt):
+    values = [*marked(excerpt(calling("forgetful")), "forgetful").values()]
+    assert "false; is_new() = None" in values
+    assert not any("keys()" in each for each in values)
+
+
+def test_a_value_from_a_file_has_the_files_last_writer(excerpt):
+    assert marked(excerpt(calling("save", "wrap", "load")), "save")
 
 
 def test_a_call_is_quoted_with_its_values_and_the_last_writer_of_its_field(excerpt):

@@ -59,6 +59,17 @@ class Client:
 
     async def shout(self, text):
         self.node.send("nobody", Total(len(text)))
+
+class Worker(Node):
+    def __init__(self):
+        self.jobs = asyncio.Queue()
+
+    async def main(self):
+        self.job = await self.jobs.get()
+
+    async def submit(self):
+        await asyncio.sleep(0.1)
+        self.jobs.put_nowait(1)
 """
 
 

@@ -1,11 +1,13 @@
 """The code panel and the fields panel, in a real browser."""
 
+import asyncio
+
 import pytest
 
 from autograder.report.states.edits import Edits
 from autograder.report.viewer import code
 from autograder.report.viewer.pages import run_page
-from tests.report.viewer.relay import SOURCE, line_of, run, scene_of
+from tests.report.viewer.relay import SOURCE, WRONG, line_of, run, scene_of
 from tests.report.viewer.test_pages import opened as opened
 
 
@@ -122,3 +124,21 @@ def test_a_page_without_room_keeps_what_the_opening_links_to(scene, opened, monk
         assert current(viewer) == line_of("return Total")
         select_line(viewer, "never runs")
         assert viewer.text(".debug-remark").endswith("did not run in the part that is recorded.")
+
+
+def test_a_read_of_a_file_links_to_its_last_write(viewer):
+    select_line(viewer, '"rb"')
+    follow(viewer, "where the file was saved")
+    assert current(viewer) == line_of("file.write")
+
+
+def test_a_statement_links_to_the_task_that_it_woke(tmp_path, opened):
+    async def test(cluster):
+        await cluster.ask(await cluster.start("app/relay.py:Worker"), "submit")
+        await asyncio.sleep(1)
+        raise WRONG.broken("wrong")
+
+    with opened(run_page("", scene_of(run(tmp_path, test)))) as viewer:
+        select_line(viewer, "put_nowait")
+        follow(viewer, "main")
+        assert current(viewer) == line_of("jobs.get")

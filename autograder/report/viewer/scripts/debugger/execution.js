@@ -2,8 +2,8 @@
 /** @import { Call, Code, Field, Message, SourceFile, Step, Value, Version, Visit } from "./types.js" */
 import { countUntil } from "../html.js";
 
-export const Role = { READ: 0, BOUND: 1, CHANGED: 2, CALLED: 3, SENT: 4, WOKEN: 5, SAVED: 6 };
-export const Ending = { DONE: 0, TRUE: 1, FALSE: 2, RETURNED: 3, RAISED: 4, WAITS: 5 };
+export const Role = { READ: 0, BOUND: 1, CHANGED: 2, CALLED: 3, SENT: 4, WOKEN: 5, SAVED: 6, WOKE: 7 };
+export const Ending = { DONE: 0, TRUE: 1, FALSE: 2, RETURNED: 3, RAISED: 4, WAITS: 5, EXHAUSTED: 6 };
 export const StepKind = { RUNS: 0, STARTS: 1, RESTARTS: 2, CRASHES: 3, EXITS: 4 };
 export const FieldKind = { VALUE: 0, PART: 1, ROUTINE: 2 };
 
@@ -17,7 +17,7 @@ const inGroups = (numbers, size, build) => Array.from({ length: numbers.length /
 export function pathThrough(visit) {
   const visits = visit.call?.visits ?? [], at = visits.indexOf(visit), path = [visit];
   /** @type {(n: number) => boolean} */
-  const endsLoop = (n) => visits[n].ending === Ending.FALSE && visits[n - 1]?.first > visits[n].first;
+  const endsLoop = (n) => [Ending.FALSE, Ending.EXHAUSTED].includes(visits[n].ending) && visits[n - 1]?.first > visits[n].first;
   for (let n = at, below = Infinity; n >= 0; n--) {
     if (visits[n].first >= below || endsLoop(n)) continue;
     below = visits[n].first;

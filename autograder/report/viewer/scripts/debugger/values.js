@@ -41,6 +41,8 @@ function drawValue({ role, name, text, link, old }, visit, execution, navigation
       return item(linked(name, `Go into ${name}`, `inside ${name}`));
     case Role.SAVED:
       return item(linked(`where ${name} was saved`, "Go to the statement that saved it", `${name} was saved here`));
+    case Role.WOKE:
+      return item("woke ", linked(execution.visits[link]?.call?.name ?? "a task", "Go to the statement that waited for this", "which woke this task"));
     case Role.SENT:
       return message && item("sent ", makeLink(`${message.type} to ${message.dest}`, `${message.body}. Go to its arrival or loss`, () => navigation.toFate(message)), fateOf(message));
     default: {
@@ -50,14 +52,15 @@ function drawValue({ role, name, text, link, old }, visit, execution, navigation
   }
 }
 
-/** @type {(visit: Visit, source: string, navigation: Navigation) => (Node | string)[]} */
-function describeEnding(visit, source, navigation) {
+/** @type {(visit: Visit, navigation: Navigation) => (Node | string)[]} */
+function describeEnding(visit, navigation) {
   const visits = visit.call?.visits ?? [], at = visits.indexOf(visit), next = visits[at + 1];
   const waited = visit.resumes ? visit.step.begin - (visits.findLast((each, n) => n < at && !each.resumes) ?? visit).step.begin : 0;
   const wait = waited ? [item(`waited ${waited < 1e6 ? `${(waited / 1e3).toFixed(1)} ms` : formatTime(waited)}`)] : [];
   switch (visit.ending) {
     case Ending.TRUE: return [item(make("b", "", "true")), ...wait];
-    case Ending.FALSE: return [item(make("b", "", /^\s*(async )?for /.test(source) ? "no item left" : "false")), ...wait];
+    case Ending.FALSE: return [item(make("b", "", "false")), ...wait];
+    case Ending.EXHAUSTED: return [item(make("b", "", "no item left")), ...wait];
     case Ending.RETURNED: return visit.result && visit.result !== "None" ? [item("returned ", make("b", "", visit.result)), ...wait] : wait;
     case Ending.RAISED: return [item(make("b", "is-raised", `raised ${visit.result}`)), ...wait];
     case Ending.WAITS:
@@ -69,7 +72,6 @@ function describeEnding(visit, source, navigation) {
 
 /** @type {(visit: Visit, execution: Execution, navigation: Navigation) => (Node | string)[]} */
 export function drawValues(visit, execution, navigation) {
-  const source = visit.call?.file.lines[visit.first - 1] ?? "";
   const values = visit.values.flatMap((value) => drawValue(value, visit, execution, navigation) ?? []);
-  return [...describeEnding(visit, source, navigation), ...values];
+  return [...describeEnding(visit, navigation), ...values];
 }
