@@ -1,44 +1,32 @@
-"""How near a report and a page lead to a mutant's edit: `python -m tests.mutants.reach [COUNT] [SEED]`.
+"""How near a report and a page lead to a random mistake: `python -m tests.mutants.reach [COUNT] [SEED]`.
 
 No earlier pass is known, so nothing is marked as changed. Only the code panel's links count.
 """
 
-import random
+import multiprocessing
 import re
+import resource
 import sys
 import tempfile
 from collections import Counter
+from contextlib import redirect_stdout
 from pathlib import Path
 
-from autograder.grading.progress.changes import Edit
 from autograder.report.code_text import fit_excerpt
 from autograder.report.states.failed_run import quote_calls
 from autograder.report.viewer.code import Role, code_of
-from tests.mutants.mutants import DESIGNS, SOLUTIONS, all_mutants, apply, edited_files
+from tests.mutants.planted import first_failing_test, plant
 from tests.mutants.recorded import failed_run, scene_of
 
 ROWS, COLUMNS, LINKS = 17, 86, 4  # the first two are the usual room in a terminal of 100 by 40
+SECONDS, BYTES = 20, 4 << 30  # for one mistake, which may be an infinite loop
 
 
-def edited_functions(mutant, files):
-    """Return the file and the lines of each function that a mutant edits, or whose constant it edits."""
-    new, design = edited_files(mutant, SOLUTIONS), DESIGNS / (mutant.recipe.design or "none")
-    old = {f: (design / f if (design / f).exists() else SOLUTIONS / f).read_text() for f in new}
-    for name, numbers in Edit(old, new).marks().lines.items():
-        lines = dict(enumerate(new[name].splitlines(), 1))
-        constants = [m[1] for n in numbers if (m := re.match(r"([A-Z_]+)\b.*=", lines.get(n, "")))]
-        wanted = {*numbers, *(n for n in lines if any(each in lines[n] for each in constants))}
-        for first, last in files[name].functions if name in files else ():
-            if any(first <= n <= last for n in wanted):
-                yield name, range(first, last + 1)
-
-
-def is_quoted(outcome, functions):
-    file = ""
+def is_quoted(outcome, file, lines):
+    quoted = ""
     for row in fit_excerpt(quote_calls(outcome), ROWS, COLUMNS).splitlines():
-        file = found[1] if (found := re.match(r"at .* in (\S+\.py):", row)) else file
-        number = re.match(r">? *(\d+)\|", row)
-        if number and any(file == name and int(number[1]) in lines for name, lines in functions):
+        quoted = found[1] if (found := re.match(r"at .* in (\S+\.py):", row)) else quoted
+        if (number := re.match(r">? *(\d+)\|", row)) and quoted == file and int(number[1]) in lines:
             return True
     return False
 
@@ -69,33 +57,48 @@ def targets(code, index):
         yield from (target(values[n + 3], values[n] == Role.SENT) for n in range(0, len(values), 5))
 
 
-def is_reached(code, functions):
+def is_reached(code, file, lines):
     first, *others = (link for link, _ in code.openings)
     seen, frontier = {first}, {first}
     for _ in range(LINKS + 1):
         frontier = {n for n in frontier if n >= 0 and code.visits[n].call >= 0}
         calls = (code.calls[code.visits[n].call] for n in frontier)
-        if any((code.files[e.file].name, range(e.first, e.last + 1)) in functions for e in calls):
+        if any(code.files[each.file].name == file and each.first in lines for each in calls):
             return True
         frontier = {*others, *(each for n in frontier for each in targets(code, n))} - seen
         seen |= frontier
     return False
 
 
-def main(count=100, seed=1):
-    counts = Counter()
-    for mutant in random.Random(seed).sample(all_mutants(), count):
-        name = mutant.recipe.caught_by[0]
+def measure(seed, root, results):
+    """Plant a mistake, and report the words that apply to it."""
+    resource.setrlimit(resource.RLIMIT_CPU, (SECONDS, SECONDS))
+    resource.setrlimit(resource.RLIMIT_AS, (BYTES, BYTES))
+    lab, design, mistake = plant(seed, root)
+    with redirect_stdout(None):
+        if (name := first_failing_test(lab, design, root)) is None:
+            results.put(["passes or raises"])
+            return
+        outcome = failed_run(lab, name, root)
+    code = code_of(scene_of(name, outcome))
+    place = mistake.file, range(mistake.function.lineno, mistake.function.end_lineno + 1)
+    found = {
+        "fails a check": True,
+        "quoted": is_quoted(outcome, *place),
+        f"within {LINKS} links": code is not None and is_reached(code, *place),
+    }
+    results.put([word for word, applies in found.items() if applies])
+
+
+def main(count=400, first=0):
+    counts, context = Counter(), multiprocessing.get_context("fork")
+    results = context.SimpleQueue()
+    for seed in range(first, first + count):
         with tempfile.TemporaryDirectory() as folder:
-            root = apply(mutant, SOLUTIONS, Path(folder, "root"))
-            outcome = failed_run(mutant.lab, name, root, mutant.recipe.processes)
-        if (code := code_of(scene_of(name, outcome))) is None:
-            counts["without recorded code"] += 1
-            continue
-        functions = [*edited_functions(mutant, outcome.states.execution.files)]
-        counts["recorded"] += 1
-        counts["quoted"] += is_quoted(outcome, functions)
-        counts[f"within {LINKS} links"] += is_reached(code, functions)
+            child = context.Process(target=measure, args=(seed, Path(folder, "root"), results))
+            child.start()
+            child.join()
+        counts.update(["unfinished"] if results.empty() else results.get())
     print(", ".join(f"{name}: {number}" for name, number in counts.items()))
 
 
