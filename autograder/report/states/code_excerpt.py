@@ -185,7 +185,8 @@ def _values(states: States, visit: Visit, text: str) -> str:
     effects += ["changed nothing"] * (
         visit.raw.stores and not effects and text.lstrip().startswith("del ")
     )
-    is_plain = changes or visit.bound or visit.ending is Ending.RETURNED
+    is_decision = any(each.text in ("True", "False") for each in visit.bound)
+    is_plain = changes or (visit.bound and not is_decision) or visit.ending is Ending.RETURNED
     values = "; ".join([*effects, *([] if is_plain else read)])
     stated = text.strip().replace('"', "'").replace("return ", "returned ").removeprefix("self.")
     return (

@@ -23,8 +23,11 @@ def inputs(visit: Visit) -> list[Value]:
     parts = visit.whole()
     is_condition = visit.ending in (Ending.TRUE, Ending.FALSE)
     callees = (call for part in parts for call in part.callees if call.is_nested)
-    values = [*parts[0].read, *filter(None, (_result(each, is_condition) for each in callees))]
-    return [*{each.name: each for each in values}.values()]
+    results = {e.name: e for call in callees if (e := _result(call, is_condition)) is not None}
+    values = parts[0].read
+    for name in results.keys() & {each.name for each in values}:  # as in `term > self.term`
+        results[name] = results[name]._replace(name=f".{name}")
+    return [*values, *results.values()]
 
 
 def _result(call: Call, is_tested: bool) -> Value | None:

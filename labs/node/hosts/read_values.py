@@ -58,6 +58,8 @@ class ValueReader:
             else:
                 value = self._follow(access, frame.f_globals, 0)
             if value is not None:
+                if access.root == "self" and any(each.root == value.name for each in reads):
+                    value.name = f"self.{value.name}"  # as in `term > self.term`
                 found[value.name] = value
         return [*found.values()]
 

@@ -126,6 +126,14 @@ class Server(Account, Node):
     def is_new(self, text):
         text == ""
 
+    @property
+    def limit(self):
+        return 7
+
+    async def compare(self):
+        balance, limit = 1, 2
+        is_more = balance > self.balance and limit < self.limit
+
     async def load(self):
         data = self.disk.open("balance", "rb").read()
         return data.decode()
@@ -178,6 +186,11 @@ def test_a_condition_shows_that_its_helper_returned_nothing(excerpt):
     values = [*marked(excerpt(calling("forgetful")), "forgetful").values()]
     assert "false; is_new() = None" in values
     assert not any("keys()" in each for each in values)
+
+
+def test_a_decision_has_its_inputs_even_if_a_variable_and_a_field_share_a_name(excerpt):
+    *_, values = marked(excerpt(calling("compare")), "compare").values()
+    assert values == "is_more = True; balance = 1; self.balance = 0; limit = 2; .limit = 7"
 
 
 def test_a_value_from_a_file_has_the_files_last_writer(excerpt):
