@@ -33,8 +33,10 @@ _FOLDED_MESSAGE = 160  # characters
 _FINDING = '<dl class="run-finding">'
 _ROWS, _COLUMNS = 29, 110  # the room for a failure's fields on a laptop's screen
 _MARKED_LINE = re.compile(r"^&gt;.*", re.MULTILINE)
+_EDITED_LINE = re.compile(r"^([-+]).*", re.MULTILINE)
 # These styles are inline, because a notebook has no style sheet of ours.
 _MARK = r'<mark style="color: inherit; background-color: rgba(255, 170, 0, 0.22)">\g<0></mark>'
+_EDIT_COLORS = {"-": "rgba(255, 60, 60, 0.18)", "+": "rgba(0, 180, 60, 0.18)"}
 _ONE_LINE = "white-space: nowrap; overflow: hidden; text-overflow: ellipsis; contain: inline-size"
 _WITHOUT_TEXT = ".run-header, .run-title, .run-finding { display: none !important; }"
 _FRAME_HEIGHT = 620  # pixels
@@ -238,8 +240,10 @@ def render_fields(
 
 def _render_field(label: str, text: str) -> str:
     match label:
-        case "traceback" | "edit":
+        case "traceback":
             return f"<pre>{escaped(text)}</pre>"
+        case "edit":
+            return f"<pre>{_EDITED_LINE.sub(_tinted, escaped(text))}</pre>"
         case "observed" | "task":
             first, _, rest = escaped(text).partition("\n")
             return f'<span class="reason">{first}</span>' + (rest and f"<pre>{rest}</pre>")
@@ -248,6 +252,10 @@ def _render_field(label: str, text: str) -> str:
         case "repeat":
             return f"<code>{escaped(text)}</code>"
     return render_prose(text) if label in ("expected", "handout", "warning") else escaped(text)
+
+
+def _tinted(edited: re.Match[str]) -> str:
+    return f'<span style="background-color: {_EDIT_COLORS[edited[1]]}">{edited[0]}</span>'
 
 
 def with_details(diagram: str, test: TestVerdict, lab: str = "") -> str:

@@ -69,7 +69,8 @@ export class Scene {
    * @type {(reel: Reel, flight: Flight, time: number) => void}
    */
   describe(reel, flight, time) {
-    const sentences = reel.sentencesAt(time).filter(([when]) => when === time), fate = flight.isLost && time >= (flight.ended ?? 0) ? " (lost)" : "";
+    const sentences = reel.sentencesAt(time).filter(([when, text]) => when === time && !text.includes(flight.label.description));
+    const fate = flight.isLost && time >= (flight.ended ?? 0) ? " (lost)" : "";
     this.say([`${reel.routeOf(flight)}: ${flight.label.description}${fate}`, ...sentences.map(([, text]) => text)].map(asSentence).join(" "), undefined, sentences.at(-1)?.[2] ?? "");
   }
 

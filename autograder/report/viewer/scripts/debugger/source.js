@@ -8,6 +8,9 @@ import { drawValues } from "./values.js";
 const CONTINUES = /^\s*(else|finally)\s*:/; // Python reports nothing for such a line
 const MARGIN = 54; // pixels that stay visible around the current line
 
+/** @type {(line: string) => number} */
+const indentOf = (line) => line.length - line.trimStart().length;
+
 export class Source {
   constructor() {
     this.element = setAttributes(make("div", "debug-source"), { role: "group", "aria-label": "Source", tabindex: 0 });
@@ -47,8 +50,8 @@ export class Source {
     const changed = new Set(file.changed);
     this.lines = file.lines.map((text, n) => {
       const number = make("span", changed.has(n + 1) ? "debug-number is-changed" : "debug-number", String(n + 1));
-      const code = make("code", "", text);
-      code.style.setProperty("--indent", `${text.length - text.trimStart().length + 4}ch`);
+      const indent = indentOf(text), code = make("code", "", make("span", "debug-indent", text.slice(0, indent)), text.slice(indent));
+      code.style.setProperty("--indent", String(indent + 4));
       return make("div", "debug-line", number, code);
     });
     this.element.replaceChildren(make("div", "", ...this.lines));
@@ -89,7 +92,7 @@ export class Source {
     const values = this.execution && this.navigation ? drawValues(visit, this.execution, this.navigation) : [];
     if (!values.length) return;
     const row = make("div", `debug-values ${look}`, ...values), text = this.file?.lines[visit.first - 1] ?? "";
-    row.style.setProperty("--indent", `${Math.min(text.length - text.trimStart().length, 16) + 4}ch`);
+    row.style.setProperty("--indent", String(Math.min(indentOf(text), 16) + 4));
     this.lines[visit.last - 1].after(row);
     this.marked.push(row);
   }
