@@ -144,8 +144,8 @@ def test_a_statement_links_to_the_task_that_it_woke(tmp_path, opened):
         assert current(viewer) == line_of("jobs.get")
 
 
-def test_the_code_is_beside_the_picture_in_a_notebooks_frame(scene, opened):
-    with opened(run_page("", scene), width=760, height=620) as viewer:
-        for selector in (".play-stage", ".debug-line.is-current"):
-            box = viewer.page.locator(selector).bounding_box()
-            assert 0 < box["y"] < box["y"] + box["height"] < 620
+def test_the_code_is_beside_the_picture_in_a_notebooks_frame(viewer):
+    expect = pytest.importorskip("playwright.sync_api").expect
+    viewer.page.set_viewport_size({"width": 760, "height": 620})
+    for selector in (".play-stage", ".debug-line.is-current"):
+        expect(viewer.page.locator(selector)).to_be_in_viewport(ratio=0.99)
