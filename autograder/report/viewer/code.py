@@ -132,7 +132,7 @@ def code_of(scene: Scene, edits: Edits | None = None, is_embedded: bool = False)
     """Return the code of a run, if its state was recorded. A report with several runs has less of each."""
     if (states := scene.states) is None or not states.steps:
         return None
-    starts = with_source(states, openings(scene))
+    starts = with_source(states, openings(scene)) if scene.seen or scene.failure else []
     size = EMBEDDED_SIZE if is_embedded else PAGE_SIZE
     encoder = _Encoder(scene, states, Extent(states, [each.visit for each in starts], size))
     edits = edits or Edits("", {})

@@ -168,6 +168,7 @@ export function resolveFile(path) {
 
 export function goToLine(file, number) {
   unrevealed = undefined;
+  document.querySelector('#play-pane .play-views > [aria-expanded="true"]')?.click(); // a game's code is in the editor's place
   showPane("code");
   const view = showFile(file), { doc } = view.state, line = doc.line(Math.max(1, Math.min(number, doc.lines)));
   moveCursor(view, line.from + Math.max(0, line.text.search(/\S/)));

@@ -144,6 +144,20 @@ def test_game_is_shared_from_a_phone_without_its_prints(player):
     assert player.accessibility_violations() == []
 
 
+def test_the_code_is_beside_the_stage_until_the_reader_edits(player):
+    expect = pytest.importorskip("playwright.sync_api").expect
+    player.start("kv")
+    player.move("Put c1", "+1 s", "Code")
+    player.page.locator(".debug-line.is-current").wait_for(timeout=PYTHON_TIMEOUT)
+    for selector in (".play-stage", ".debug-line.is-current"):
+        expect(player.page.locator(selector)).to_be_in_viewport(ratio=0.99)
+    assert player.text(".debug-trail ol") == "", "no failure has a place to begin"
+    line = player.text(".debug-line.is-current code").strip()
+    player.move("Edit")
+    assert line in player.cursor_line()
+    expect(player.page.locator("#editors")).to_be_visible()
+
+
 def test_fields_get_every_key_and_a_refused_move_loses_nothing(player):
     player.start("kv")
     player.move("+1 s", "Put c1")
