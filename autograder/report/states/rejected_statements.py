@@ -35,19 +35,24 @@ class RejectedStatements:
         self._scene, self._states, self._execution = scene, states, states.execution
 
     def raising(self, traceback: Traceback) -> Opening | None:
-        """Find the innermost statement of an exception. An `RPCError`'s outermost one lacks an `except`."""
-        raised = [
+        """Find the innermost statement of an exception. An `RPCError`'s outermost one lacks an `except`.
+
+        A mistake such as a missing `await` has a frame too, although that statement has raised nothing.
+        """
+        is_exception = any(each.text for each in traceback.chain) or traceback.is_routine
+        visits = [
             visit
             for visit in visits_until(self._states, traceback.time)
-            if visit.ending is Ending.RAISED
-            and traceback.node in owners_of(visit, self._scene.operations)
+            if visit.ending is Ending.RAISED or not is_exception
+            if traceback.node in owners_of(visit, self._scene.operations)
         ]
         order = 1 if traceback.is_routine else -1
         for frame in (each for link in traceback.chain[::-1] for each in link.frames[::order]):
-            for visit in raised:
+            for visit in visits:
                 is_in_file = visit.call is not None and visit.call.function.file == frame.file
                 if is_in_file and visit.first <= frame.line <= visit.last:
-                    return Opening(visit, f"{traceback.node} raised {visit.result}")
+                    action = f"raised {visit.result}" if is_exception else "ran the reported line"
+                    return Opening(visit, f"{traceback.node} {action}")
         return None
 
     def behind(self, rejected: Rejected) -> Opening | None:

@@ -37,7 +37,13 @@ from labs.node.hosts.error_reports import (
 from labs.node.hosts.output import LineStream
 from labs.node.hosts.sessions import Sessions, create_sessions, current_invocation
 from labs.node.hosts.state_recorder import StateRecorder
-from labs.node.hosts.tracebacks import describe_chain, describe_frames, describe_task, origin_of
+from labs.node.hosts.tracebacks import (
+    describe_chain,
+    describe_frames,
+    describe_stack,
+    describe_task,
+    origin_of,
+)
 from labs.node.node import Node, create
 
 MAX_WARNINGS = 50  # per incarnation
@@ -168,9 +174,11 @@ class Process:
         else:
             self.note("fault", str(context.get("message")))
 
-    def report_unawaited(self, coroutine: object) -> None:
+    def report_unawaited(self, coroutine: Any) -> None:
         """Log a coroutine that was never awaited."""
-        self.note("fault", describe_unawaited(coroutine, self.roots))
+        text = describe_unawaited(coroutine, self.roots)
+        callers = [each for each in coroutine.cr_origin or () if self.roots.own(each[0])]
+        self.add_note(Note(self.now(), "fault", text, "", describe_stack(callers[:1], self.roots)))
 
     def advise(self, text: str, traceback: str = "") -> None:
         """Log a warning, unless it is a duplicate or `MAX_WARNINGS` has been reached."""

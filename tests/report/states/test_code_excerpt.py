@@ -134,6 +134,10 @@ class Server(Account, Node):
         balance, limit = 1, 2
         is_more = balance > self.balance and limit < self.limit
 
+    async def hasty(self):
+        self.add(5)
+        self.balance = 2
+
     async def load(self):
         data = self.disk.open("balance", "rb").read()
         return data.decode()
@@ -191,6 +195,11 @@ def test_a_condition_shows_that_its_helper_returned_nothing(excerpt):
 def test_a_decision_has_its_inputs_even_if_a_variable_and_a_field_share_a_name(excerpt):
     *_, values = marked(excerpt(calling("compare")), "compare").values()
     assert values == "is_more = True; balance = 1; self.balance = 0; limit = 2; .limit = 7"
+
+
+def test_a_missing_await_is_the_focus(excerpt):
+    first, *_ = excerpt(calling("hasty"))
+    assert SOURCE.splitlines()[first.focus - 1].strip() == "self.add(5)"
 
 
 def test_a_value_from_a_file_has_the_files_last_writer(excerpt):
