@@ -31,7 +31,7 @@ from autograder.report.wrapping import format_fields
 _MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 300 KB
 _FOLDED_MESSAGE = 160  # characters
 _FINDING = '<dl class="run-finding">'
-_ROWS, _COLUMNS = 29, 110  # the room for a failure's fields on a laptop's screen
+_ROWS, _COLUMNS = 29, 104  # the room for a failure's fields on a laptop's screen
 _MARKED_LINE = re.compile(r"^&gt;.*", re.MULTILINE)
 _EDITED_LINE = re.compile(r"^([-+]).*", re.MULTILINE)
 # These styles are inline, because a notebook has no style sheet of ours.

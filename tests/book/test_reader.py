@@ -185,10 +185,11 @@ def test_keyboard_navigation(tab: Session) -> None:
     assert page.evaluate("Boolean(document.activeElement.closest('main'))")
     diagram = page.locator(".run-live svg.run-svg").first
     diagram.focus()
-    before = diagram.evaluate("svg => svg.closest('figure').diagram.cursor")
+    counter = page.locator(".run-counter").first
+    before = counter.text_content()
     page.keyboard.press("ArrowUp")
-    assert diagram.evaluate("svg => svg.closest('figure').diagram.cursor") != before
-    assert diagram.locator(".here").count() == 1
+    assert counter.text_content() != before
+    assert diagram.locator(".row.selected").count() == 1
     page.locator(NEXT).focus()
     page.keyboard.press("Enter")
     page.wait_for_url("**/linearizability.html")

@@ -18,6 +18,7 @@ html.js         the helpers that build elements
 
 A notebook and an offline file cannot fetch modules, so `script` joins them. For that, each import
 must be one line that renames nothing, no imports may form a cycle, and `export` must begin a declaration.
+Comments are a fifth of the text, so it leaves them out.
 """
 
 from __future__ import annotations
@@ -28,6 +29,7 @@ from pathlib import Path
 FOLDER = Path(__file__).parent
 VIEWER = FOLDER / "viewer.js"
 _IMPORT = re.compile(r'^import (\{[\w, ]+\}) from "(\.[\w./]+\.js)";$', re.M)
+_COMMENT = re.compile(r"^ *(//.*|/\*\*([^*]|\*(?!/))*\*/)\n", re.M)  # on lines of its own
 _EXPORT = re.compile(r"^export ((?:async )?(?:function|class|const) (\w+))", re.M)
 
 
@@ -39,7 +41,7 @@ def script(entry: Path) -> str:
     def linked(file: Path) -> str:
         return _IMPORT.sub(
             lambda match: f"const {match[1]} = {name_of((file.parent / match[2]).resolve())};",
-            file.read_text("utf-8"),
+            _COMMENT.sub("", file.read_text("utf-8")),
         )
 
     def name_of(file: Path) -> str:
