@@ -29,6 +29,7 @@ from autograder.report.summary import preference, problem_of
 
 REPLAY_EVENTS = 50_000  # in the longest run that is replayed unless an option asks for it
 NOT_RECORDED = "Not recorded, because the run is too long. To record it, add --pictures DIR."
+STUCK = "Not recorded, because a replay would get stuck too."
 STATE_AT_HELP = (
     "print the nodes' state at a time (1.6869), after a message ('#36') or at the end (end) of the run "
     "with --seed. For one node in full, write n1@MOMENT. May be repeated"
@@ -63,7 +64,7 @@ class NodeStates:
         if self._printed or self._stop:
             return with_states(runner, test, outcome, plan, around=None)
         if not _can_replay(runner, outcome):
-            return outcome
+            return replace(outcome, states=States(notice=STUCK)) if outcome.is_stuck else outcome
         if self._records_all or (is_shown and is_worth_replaying(runner, outcome)):
             return with_states(runner, test, outcome, plan)
         is_long = len(outcome.trace.events) > REPLAY_EVENTS

@@ -105,6 +105,9 @@ def _figure(
         code=code_of(scene, edits, is_embedded),
         violation=violation_of(scene),
     )
+    if scene.states and not scene.states.steps and scene.states.notice:
+        reason = line(scene.states.notice, MAX_SENTENCE)
+        recording.notice = f"{recording.notice} This page has no code. {reason}".lstrip()
     label = f"The run of {drawing.title}"
     return (
         f"<figure{attributes(class_='run-picture run-viewer', aria_label=label)}>"

@@ -10,6 +10,7 @@ import pytest
 from autograder.base.failure import Action, Failure, Kind, Rejected
 from autograder.base.sanitize import attributes
 from autograder.checkers.history import History
+from autograder.cluster.states import States
 from autograder.cluster.trace import Trace
 from autograder.cluster.transcript import Transcript
 from autograder.report.diagram import draw
@@ -247,7 +248,6 @@ def test_static_svg_is_shown_in_print_and_without_scripts(reader):
             assert watched.page.locator(".run-panes").is_hidden()
 
 
-@pytest.mark.slow
 def test_no_label_covers_another(opened):
     story = scenes.started("n1", "n2", "n3")
     for name in ("first_request", "second_request"):
@@ -263,3 +263,8 @@ def test_no_label_covers_another(opened):
     for a, b in combinations(boxes, 2):
         axes = ("x", "width"), ("y", "height")
         assert any(a[at] + a[size] <= b[at] or b[at] + b[size] <= a[at] for at, size in axes)
+
+
+def test_a_page_without_code_gives_the_reason(opened):
+    with opened(run_page("", replace(pings(), states=States(notice="It <b>differed.")))) as viewer:
+        assert viewer.text(".play-legend") == "This page has no code. It <b>differed."
