@@ -178,6 +178,7 @@ class Simulation:
             log_level=self.log_level,
             recorded=recorded_ids(member) if log and log.only in (None, member.id) else (),
             traced=log.traced if log else (),
+            recorded_from=log.states.recorded_from if log else 0,
         )
 
     def terminate(

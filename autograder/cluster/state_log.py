@@ -38,6 +38,7 @@ class StateLog:
         before_step: A function to call with the index of each step that is about to run.
         traced: The periods in which statements are recorded, which is slow. A start always is.
         only: The ID of the one process to record.
+        recorded_from: The time before which no fields are recorded, which saves most of the cost.
     """
 
     def __init__(
@@ -45,8 +46,11 @@ class StateLog:
         before_step: Callable[[int], None] | None = None,
         traced: tuple[tuple[int, int], ...] = ALWAYS,
         only: str | None = None,
+        recorded_from: int = 0,
     ) -> None:
-        self.states, self.traced, self.only = States(), traced, only
+        self.states, self.traced, self.only = States(recorded_from=recorded_from), traced, only
+        if recorded_from:
+            self.states.notice = f"Fields are recorded only from {recorded_from / 1e6:.3f} s."
         self._execution = ExecutionLog(self.states)
         self._before_step = before_step
         self._received: dict[str, list[int]] = {}  # the messages for each node's next step

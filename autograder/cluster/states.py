@@ -122,6 +122,7 @@ class States:
         steps: The steps of all nodes, in order of time.
         notice: An explanation if the recording is incomplete, or "".
         execution: The student's files, and the statements behind the trace's events.
+        recorded_from: The time before which no fields are recorded.
     """
 
     owners: dict[str, Field] = field(default_factory=dict)
@@ -129,6 +130,7 @@ class States:
     steps: list[Step] = field(default_factory=list)
     notice: str = ""
     execution: Execution = field(default_factory=Execution)
+    recorded_from: int = 0
 
     def step_at(self, now: int) -> int:
         """Return the last step that had begun at a time, or -1."""

@@ -52,6 +52,11 @@ class FailurePages:
         self.edit_before: Callable[[str, TestVerdict], Edit | None] = self._remembered_edit
         self.limits_figures = True
 
+    @property
+    def is_own(self) -> bool:
+        """Whether the tests run on the user's own labs."""
+        return self._own_root() is not None
+
     def edits(self, item: pytest.Item, verdict: TestVerdict, outcome: Outcome) -> Edits | None:
         """Return the lines that changed since the last pass, if the run has recorded code to mark."""
         has_code = verdict.failure and _has_code(outcome)

@@ -13,12 +13,13 @@ from autograder.base.attached_debugger import is_debugger_attached
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.outcome import Outcome
-from autograder.cluster.runner.recording import with_states
+from autograder.cluster.runner.recording import MAX_RECORDED_EVENTS, with_states
 from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.settings import CLOCKS
 from autograder.cluster.runner.variants import Test
 from autograder.cluster.states import States
 from autograder.grading.explaining import CHOSEN, can_defer, explains_every_problem
+from autograder.grading.failure_pages import failure_pages
 from autograder.grading.instructor_tests import lab_name
 from autograder.grading.optional_tests import reports_with
 from autograder.grading.options import lab_options
@@ -27,7 +28,7 @@ from autograder.report.states import text
 from autograder.report.states.moments import Moment, NoSuchMoment, parse_moment
 from autograder.report.summary import preference, problem_of
 
-REPLAY_EVENTS = 50_000  # in the longest run that is replayed unless an option asks for it
+REPLAY_EVENTS = MAX_RECORDED_EVENTS  # in the longest run that grading or the workspace replays
 NOT_RECORDED = "Not recorded, because the run is too long. To record it, add --pictures DIR."
 STUCK = "Not recorded, because a replay would get stuck too."
 STATE_AT_HELP = (
@@ -65,10 +66,10 @@ class NodeStates:
             return with_states(runner, test, outcome, plan, around=None)
         if not _can_replay(runner, outcome):
             return replace(outcome, states=States(notice=STUCK)) if outcome.is_stuck else outcome
-        if self._records_all or (is_shown and is_worth_replaying(runner, outcome)):
+        is_affordable = failure_pages(self._config).is_own or not _is_long(outcome)
+        if self._records_all or (is_shown and _has_use(runner, outcome) and is_affordable):
             return with_states(runner, test, outcome, plan)
-        is_long = len(outcome.trace.events) > REPLAY_EVENTS
-        return replace(outcome, states=States(notice=NOT_RECORDED)) if is_long else outcome
+        return outcome if is_affordable else replace(outcome, states=States(notice=NOT_RECORDED))
 
     def may_be_shown(self, item: pytest.Item, verdict: TestVerdict, is_replayable: bool) -> bool:
         """Return whether a failure was chosen or, if the choice cannot wait, is the clearest so far.
@@ -119,13 +120,19 @@ def _can_replay(runner: Runner, outcome: Outcome) -> bool:
 
 
 def is_worth_replaying(runner: Runner, outcome: Outcome) -> bool:
-    """Return whether a run is a failure within the budget. For a stub, the message is enough."""
+    """Return whether a run is a failure within the budget."""
+    return _has_use(runner, outcome) and not _is_long(outcome)
+
+
+def _is_long(outcome: Outcome) -> bool:
+    return len(outcome.trace.events) > REPLAY_EVENTS
+
+
+def _has_use(runner: Runner, outcome: Outcome) -> bool:
+    """Return whether a replay would help. For a stub, the message is enough."""
     if runner.settings.host == "inline" and is_debugger_attached():
         return False  # the replay would stop at the breakpoints again
-    is_stub = outcome.failure and outcome.failure.stub
-    return (
-        _can_replay(runner, outcome) and not is_stub and len(outcome.trace.events) <= REPLAY_EVENTS
-    )
+    return _can_replay(runner, outcome) and not (outcome.failure and outcome.failure.stub)
 
 
 def _parse(option: str, value: str) -> Moment:

@@ -127,6 +127,26 @@ def test_a_long_run_has_statements_only_near_its_failure(tmp_path, monkeypatch):
     assert len(states.owners["n1"].children["count"].versions) >= 100
 
 
+def test_a_huge_run_has_fields_only_from_shortly_before_its_failure(tmp_path, monkeypatch):
+    async def test(cluster):
+        node = await cluster.start("app/counter.py:Counter")
+        for _ in range(100):
+            await asyncio.sleep(0.1)
+            await cluster.ask(node, "spin")
+        raise AssertionError("wrong")
+
+    monkeypatch.setattr(recording, "MAX_TRACED_EVENTS", 50)
+    monkeypatch.setattr(recording, "MAX_RECORDED_EVENTS", 60)
+    root = write_root(tmp_path, {"app/counter.py": COUNTER})
+    with closing(Runner(Settings(root, GIVEN, "inline"))) as runner:
+        states = recording.with_states(runner, test, runner.run_once(test, 1)).states
+    counts = [int(each.text) for each in states.owners["n1"].children["count"].versions]
+    assert 70 < counts[0] < 99 <= counts[-1]
+    assert int(value(runs(states, 9)[0], "count").text) == counts[0]
+    assert value(runs(states, 9)[0], "count").origin.call is None, "and not its first assignment"
+    assert states.notice.startswith("Fields are recorded only from")
+
+
 def test_a_long_loop_keeps_its_last_statements(tmp_path, monkeypatch):
     async def test(cluster):
         await cluster.ask(await cluster.start("app/counter.py:Counter"), "spin")

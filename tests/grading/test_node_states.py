@@ -8,6 +8,7 @@ import pytest
 
 from autograder.base.catalog import REPOSITORY
 from autograder.grading import node_states
+from autograder.grading.failure_pages import FailurePages
 from autograder.report.states.moments import parse_moment
 from autograder.testing import suite_of
 from tests.grading.test_plugin import run_in_new_interpreter
@@ -76,10 +77,14 @@ def test_a_stub_is_replayed_only_on_request(tmp_path):
     assert "\nstate " in requested
 
 
-@pytest.mark.parametrize(("budget", "notice"), [(600, ""), (0, node_states.NOT_RECORDED)])
-def test_the_budget_decides_about_a_replay_and_not_the_runs_real_time(
-    pytestconfig, monkeypatch, budget, notice
+@pytest.mark.parametrize(
+    ("budget", "is_own", "notice"),
+    [(600, False, ""), (0, False, node_states.NOT_RECORDED), (0, True, "")],
+)
+def test_the_budget_decides_about_a_replay_in_grading_and_not_the_runs_real_time(
+    pytestconfig, monkeypatch, budget, is_own, notice
 ):
+    monkeypatch.setattr(FailurePages, "is_own", is_own)
     monkeypatch.setattr(node_states, "REPLAY_EVENTS", budget)
     test = suite_of("kv")["test_missing_key"]
     with runner(REPOSITORY / "book/programs/first", "inline") as active:

@@ -18,6 +18,7 @@ from autograder.cluster.state_log import ALWAYS, StateLog
 from autograder.cluster.states import States
 
 MAX_TRACED_EVENTS = 1_500  # about which the statements are recorded, in a longer run
+MAX_RECORDED_EVENTS = 50_000  # a longer run has fields only from the first of those events
 _LEAD = 10_000  # microseconds before a moment that are always among them
 _AFTER = 5  # one in this many of them follows the moment of interest
 DIFFERS = (
@@ -50,7 +51,9 @@ def with_states(
     """
     if runner.settings.clock != "virtual":
         return replace(outcome, states=States(notice="State is recorded only in virtual time."))
-    log = StateLog(before_step, ALWAYS if around is None else _periods(outcome, around))
+    periods = ALWAYS if around is None else _periods(outcome, around)
+    is_long = len(outcome.trace.events) > MAX_RECORDED_EVENTS
+    log = StateLog(before_step, periods, recorded_from=max(periods[0][0], 0) * is_long)
     try:
         with without_breakpoints():
             again = runner.replay(test, outcome, plan, log)

@@ -112,6 +112,7 @@ class Code(msgspec.Struct):
         messages: The messages that those statements sent or received, by number.
         openings: The visits at which to begin, each with its event in words.
         since: The moment since which lines have changed, such as "3B.4 passed".
+        begin: The time from which `fields` has every change.
         notice: An explanation if anything is missing, or "".
     """
 
@@ -125,6 +126,7 @@ class Code(msgspec.Struct):
     messages: dict[int, MessageRow]
     openings: list[tuple[int, str]]
     since: str
+    begin: int
     notice: str
 
 
@@ -147,7 +149,7 @@ def code_of(scene: Scene, edits: Edits | None = None, is_embedded: bool = False)
         [*encoder.texts], files, steps, calls, visits, fields, states.processes,
         message_rows(scene, encoder.messages, encoder.link),
         [(encoder.link(each.visit), line(each.event, _MAX_EVENT)) for each in starts],
-        edits.since if any(each.changed for each in files) else "",
+        edits.since if any(each.changed for each in files) else "", encoder.extent.begin,
         " ".join(filter(None, [encoder.extent.notice, states.notice])),
     )  # fmt: skip
 

@@ -23,6 +23,7 @@ class Extent:
 
     Attributes:
         steps: The indexes of the steps in the page, in order.
+        begin: The time from which the page has every change of a field.
         notice: A sentence on what is missing, or "".
     """
 
@@ -36,6 +37,7 @@ class Extent:
         fields = _descendants([*states.owners.values()]) if not is_whole else ()
         earlier = {each.step for field in fields for each in self.versions(field)[:1]}
         self.steps = sorted(self._with_code | earlier)
+        self.begin = max(states.steps[self._first].begin, states.recorded_from)
         self.notice = self._describe(center)
 
     def visits(self, step: int) -> list[Visit]:

@@ -417,6 +417,7 @@ class Start(msgspec.Struct):
     recorded: tuple[str, ...] = ()  # to record the state: the ID of the node, or of its sessions
     # The periods in which that record includes the statements that ran. It does for every start.
     traced: tuple[tuple[int, int], ...] = ()
+    recorded_from: int = 0  # the time before which it has no fields
 
 
 _OUT_OF_MEMORY = (errno.ENOMEM, errno.ENOBUFS)  # the other end is still open after these errors

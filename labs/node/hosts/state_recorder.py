@@ -55,6 +55,7 @@ class StateRecorder:
         loop: Its event loop.
         roots: The directories of its program.
         traced: The periods in which statements are recorded, besides the node's start.
+        begin: The time before which no fields, timers or tasks are recorded.
 
     Attributes:
         causes: The cause of whatever the node is doing.
@@ -62,9 +63,16 @@ class StateRecorder:
     """
 
     def __init__(
-        self, id: str, loop: VirtualLoop, roots: Roots, traced: Sequence[tuple[int, int]]
+        self,
+        id: str,
+        loop: VirtualLoop,
+        roots: Roots,
+        traced: Sequence[tuple[int, int]],
+        begin: int,
     ) -> None:
         self._id, self._loop, self._roots, self._periods = id, loop, roots, traced
+        self._begin = begin
+        self._unwatched: Mapping[str, object] = {}  # the owners, until that time
         self.causes = loop._ready = Causes()
         self.state = StepState([], [])
         self._tree = StateTree()
@@ -73,9 +81,7 @@ class StateRecorder:
         self._step, self._is_traced = 0, True
         self._is_attached = self._is_running = False
         self._lines_left = MAX_TRACED_LINES
-        self._entry = (
-            0  # the ID of the frame that `state.ran` names last, while tasks are being resumed
-        )
+        self._entry = 0  # the ID of the frame that `state.ran` names last, while tasks resume
         self._is_own: dict[str, bool | None] = {}  # by file; None for a library
         self._libraries: set[object] = set()  # their files
         self._writes: dict[int, tuple[CodeType, dict[int, str]]] = {}  # by the ID of the code
@@ -86,13 +92,16 @@ class StateRecorder:
 
     def attach(self, owners: Mapping[str, object]) -> None:
         """Begin to record the fields of the node, or of the clients in its process."""
-        self._tree.attach(owners)
-        self._is_attached, self.causes.current = (
-            True,
-            0,
-        )  # no statement of the program starts `main`
-        self._look("")
+        self._unwatched, self._is_attached = owners, True
+        self.causes.current = 0  # no statement of the program starts `main`
+        self._watch_if_due()
         self._renew_budget()
+
+    def _watch_if_due(self) -> None:
+        if self._unwatched and self._loop.now >= self._begin:
+            self._tree.attach(self._unwatched)
+            self._unwatched = {}
+            self._look("")
 
     def begin_step(self) -> None:
         """Trace the code that runs from now on, unless a debugger or another tool is tracing it."""
@@ -102,6 +111,9 @@ class StateRecorder:
         self._is_running, self._is_traced = True, is_wanted and is_free
         self._step, self.causes.current = next(self.causes.numbers), 0
         self._calls.stretch += not self._is_traced
+        if self._unwatched:
+            self._tree.writers.clear()  # any earlier step may have overwritten their values
+            self._watch_if_due()
         self._renew_budget()
         if is_free and (is_wanted or current is not None):
             sys.settrace(self._on_call if is_wanted else None)
@@ -119,7 +131,7 @@ class StateRecorder:
             self._look("", is_final=True)
             state.changes = self._tree.take()
             self._calls.fill(state)
-            if is_idle:
+            if is_idle and not self._unwatched:
                 state.changes += self._section(TIMERS, self._timers())
                 state.changes += self._section(TASKS, self._tasks())
 

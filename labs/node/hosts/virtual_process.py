@@ -45,7 +45,9 @@ class Stepped(Process):
         self._files: list[str] | None = None  # as last reported
         self._module_count = 0  # when `_files` was computed
         if start.recorded:
-            self.recorder = StateRecorder(start.id, self.loop, self.roots, start.traced)
+            self.recorder = StateRecorder(
+                start.id, self.loop, self.roots, start.traced, start.recorded_from
+            )
 
     def now(self) -> int:
         return self.loop.now

@@ -1,6 +1,7 @@
 """The code panel and the fields panel, in a real browser."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
@@ -93,6 +94,13 @@ def test_a_restart_lists_the_fields_that_came_back_different(viewer):
     assert viewer.text(".debug-restart li b") == "requests by_amount"
     viewer.page.locator(".debug-restart").get_by_role("button", name="2", exact=True).click()
     assert current(viewer) == line_of("self.requests += 1")
+
+
+def test_a_restart_before_the_recorded_fields_is_not_compared(scene, opened):
+    states = replace(scene.states, recorded_from=scene.states.steps[-1].begin)
+    with opened(run_page("", replace(scene, states=states))) as viewer:
+        select_line(viewer, "return Total")
+        assert viewer.page.locator(".debug-restart").count() == 0
 
 
 def test_a_field_unfolds_has_a_history_and_goes_to_its_change(viewer):

@@ -132,9 +132,9 @@ export class Fields {
    * List the fields that differed after the node's latest restart, with links to both values.
    * @type {(execution: Execution, navigation: Navigation, node: string, root: Field | undefined, visit: Visit) => HTMLElement[]}
    */
-  drawRestart({ steps }, navigation, node, root, visit) {
+  drawRestart({ steps, code }, navigation, node, root, visit) {
     const own = steps.filter((step) => step.index <= visit.step.index && step.node === node && step.kind), [crash, restart] = own.slice(-2);
-    if (!root || restart?.kind !== StepKind.RESTARTS || !crash.index) return [];
+    if (!root || restart?.kind !== StepKind.RESTARTS || !crash.index || crash.begin < code.begin) return [];
     const before = steps[crash.index - 1].visits[0], after = restart.visits[0];
     const files = root.children.find(({ name }) => name === "(disk)")?.children ?? [];
     const differences = [...new Set([before, after].flatMap((each) => flattened(root, each))), ...files].flatMap((field) => {

@@ -13,6 +13,7 @@
  * @property {Record<number, [string, string, string, string, number, number, number, number | null, number, string]>} messages
  * @property {[number, string][]} openings
  * @property {string} since
+ * @property {number} begin
  * @property {string} notice
  */
 
