@@ -10,6 +10,7 @@ from dataclasses import replace
 import psutil
 
 from autograder.base.catalog import GIVEN, REPOSITORY
+from autograder.base.garbage import collect_less_often
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.recording import with_states
@@ -36,6 +37,7 @@ async def thirty_seconds_of_raft(cluster: Cluster) -> None:
 
 def measure(quick: bool) -> list[Row]:
     """Compare a recorded replay with a plain run of the reference solutions."""
+    collect_less_often()  # as pytest and the command line do
     rounds, shards = 1 if quick else 3, suite_of("shards")["test_shard_travels_back_and_forth"]
     return [
         *_rows("raft", "30 s of Raft", thirty_seconds_of_raft, rounds, has_target=True),
