@@ -115,9 +115,14 @@ def _last_writers(states: States, lead: list[Visit]) -> list[Visit]:
 
 
 def _is_first_value(states: States, visit: Visit) -> bool:
-    """Return whether a statement is in a constructor at the first start. A restart's values matter."""
-    is_init = visit.call is not None and visit.call.function.name == "__init__"
-    return is_init and states.steps[visit.step].is_start and not states.is_restart(visit.step)
+    """Return whether a constructor's statement only stores an argument, or runs at the first start.
+
+    A restart's values matter.
+    """
+    if visit.call is None or visit.call.function.name != "__init__":
+        return False
+    is_first_start = states.steps[visit.step].is_start and not states.is_restart(visit.step)
+    return is_first_start or _stores_arguments(visit.call, [visit])
 
 
 def _responsible(writer: Visit) -> Visit:
@@ -131,8 +136,12 @@ def _is_setter(call: Call) -> bool:
     decisions = Ending.TRUE, Ending.FALSE, Ending.EXHAUSTED
     if not call.is_nested or any(each.ending in decisions for each in call.visits):
         return False
+    return _stores_arguments(call, call.visits)
+
+
+def _stores_arguments(call: Call, visits: Iterable[Visit]) -> bool:
     arguments = {each.text for each in call.visits[0].raw.bound}
-    return all(each.text in arguments for visit in call.visits for each in visit.raw.changed)
+    return all(each.text in arguments for visit in visits for each in visit.raw.changed)
 
 
 def _changes(visit: Visit) -> list[execution.Value]:

@@ -138,9 +138,20 @@ class Server(Account, Node):
         self.add(5)
         self.balance = 2
 
+    async def open(self):
+        self.card = Card("ann")
+
+    async def pay(self):
+        self.paid = self.card.owner + self.card.number
+
     async def load(self):
         data = self.disk.open("balance", "rb").read()
         return data.decode()
+
+class Card:
+    def __init__(self, owner):
+        self.owner = owner
+        self.number = owner.upper()
 
 @dataclass(frozen=True)
 class Nag(Message):
@@ -200,6 +211,12 @@ def test_a_decision_has_its_inputs_even_if_a_variable_and_a_field_share_a_name(e
 def test_a_missing_await_is_the_focus(excerpt):
     first, *_ = excerpt(calling("hasty"))
     assert SOURCE.splitlines()[first.focus - 1].strip() == "self.add(5)"
+
+
+def test_a_constructor_is_no_writer_of_the_arguments_that_it_stores(excerpt):
+    *_, constructor = excerpt(calling("open", "pay"))
+    assert min(constructor.lines, key=lambda each: each.rank).values == "number = 'ANN'"
+    assert sum(each.rank < 30 for each in constructor.lines) == 1
 
 
 def test_a_value_from_a_file_has_the_files_last_writer(excerpt):
