@@ -162,7 +162,8 @@ def test_single_lab_excludes_the_tests_and_fakes_of_other_labs(tmp_path: Path) -
     assert suite_files(tmp_path, "replicated") == suite_files(REPOSITORY, "replicated")
     assert suite_files(tmp_path, "shards") == {
         "__init__.py", "harness/__init__.py", "harness/configs.py", "pictures/__init__.py",
-        "pictures/diagram.py",
+        "pictures/diagram.py", "pictures/observer.py", "pictures/holdings.py", "pictures/grid.py",
+        "pictures/labels.py",
     }  # fmt: skip
     assert suite_files(tmp_path, "exactly_once") == set()
     assert {path.parent.name for path in tmp_path.rglob("suites/*/test_*.py")} == {"replicated"}
