@@ -176,6 +176,13 @@ def test_wrong_output_names_its_stage(old: str, new: str, stage: str, tmp_path: 
     assert outcome.failure.files == (WORKER,)
 
 
+@pytest.mark.parametrize(("old", "new", "stage"), DATA_BUGS[-2:])
+def test_wrong_reduce_rejects_its_output(old: str, new: str, stage: str, tmp_path: Path) -> None:
+    outcome = run(tmp_path, Edit(WORKER, old, new), "word_count")
+    [rejected] = outcome.failure.rejected
+    assert outcome.trace.events[rejected.event].access.path.startswith(".mr-out-0")
+
+
 @pytest.mark.parametrize(
     ("old", "new", "task"),
     [(MAP, FULL_PATH, "map_task"), ("in sorted(groups)", "in groups", "reduce_task")],

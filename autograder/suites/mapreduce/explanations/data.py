@@ -19,7 +19,7 @@ from autograder.suites.mapreduce.harness.faults import WRITING
 from autograder.suites.mapreduce.harness.inputs import group_pairs
 from autograder.suites.mapreduce.harness.observations import Observations
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, Task
-from autograder.testkit import Requirement
+from autograder.testkit import Event, Requirement
 
 _MAX_SHOWN = 70  # characters
 _FEW_PAIRS = 5  # so few lost pairs can equal an input by chance
@@ -100,7 +100,10 @@ def wrong_reduce(run: Observations) -> Iterator[Mistake]:
         keys = f"{len(skipped)} of the {len(wanted)} keys, such as {_show(key)}"
         origins = [x for x, pairs in enumerate(run.pairs) if key in dict(pairs)]
         keys += f" with the values {_show(wanted[key])}, first emitted by map task {origins[0]}"
-        yield _at(run, "reduce", f"{stored}reduce was never called for {keys}{omitted}")
+        mistake = _at(run, "reduce", f"{stored}reduce was never called for {keys}{omitted}")
+        # Unless the intermediate files are known to be right, a map task may have lost the pairs.
+        written = [_first_write(run), run.snapshots.last_write("mr-out-0")]
+        yield mistake if stored else mistake._replace(rejected=written)
     flaw = "the output files differ from the results that it returned"
     opened = Counter((c.node, c.path.name) for c in run.changes if c.operation in WRITING)
     for (node, name), times in opened.most_common(1):
@@ -229,7 +232,13 @@ def foreign_key(run: Observations) -> Iterator[Mistake]:
 def _at(
     run: Observations, phase: str, text: str, broken: Requirement = req.RIGHT_VALUES
 ) -> Mistake:
-    return Mistake(broken, text, now=run.start_of(phase))
+    """Return a mistake of a whole phase, which rejects the first file that the phase wrote."""
+    written = _first_write(run) if phase == "map" else run.snapshots.last_write("mr-out-0")
+    return Mistake(broken, text, now=run.start_of(phase), rejected=written)
+
+
+def _first_write(run: Observations) -> Event | None:
+    return next((change.event for change in run.changes if change.operation in WRITING), None)
 
 
 def _sole_workers(run: Observations) -> dict[Task, str]:
