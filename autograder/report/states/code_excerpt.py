@@ -5,7 +5,8 @@ the fields and files that those lines read or changed, each from the latest back
 that changed since the last pass go first.
 
 A helper that changed nothing therefore appears only as its result, and a timer that only slept does not
-appear at all. The excerpt is evidence, and blames no line.
+appear at all. If the node's previous request changed nothing, it counts as the last writer, because it may
+have omitted the write. The excerpt is evidence, and blames no line.
 """
 
 from __future__ import annotations
@@ -40,12 +41,12 @@ def code_excerpt(
     edits: Edits | None,
 ) -> tuple[Function, ...]:
     """Quote the statements that the rule selects. Each line's rank is its place in their order."""
-    starts = [each.visit for each in openings if each.visit.call]
+    starts = [each.visit for each in openings if each.visit.call and not each.is_earlier]
     leads = [[*islice(_leading_to(states, each), _MAX_FOLLOWED)] for each in starts]
     lead = [*_in_turns(*leads)]
     helpers = [*islice(_helpers(lead), _MAX_FOLLOWED)]
     writers = [*dict.fromkeys(_in_turns(*(_last_writers(states, each) for each in leads)))]
-    writers = [each for each in writers if each not in lead]
+    writers = [each for each in [*_ignored_request(openings), *writers] if each not in lead]
     telling = [each for each in lead if not _is_filler(states, each) or each in starts]
     # A writer takes two rows, because it needs a heading.
     order = [*_in_turns(telling[::2], telling[1::2], writers)]
@@ -112,6 +113,15 @@ def _last_writers(states: States, lead: list[Visit]) -> list[Visit]:
     writers |= {saved[each] for each in [*lead, *helpers] if each in saved and saved[each].call}
     chosen = {_responsible(each) for each in writers if not _is_first_value(states, each)}
     return sorted(chosen, key=lambda each: each.order, reverse=True)
+
+
+def _ignored_request(openings: Sequence[Opening]) -> list[Visit]:
+    """Return the lines of the node's previous request, unless they changed or began something."""
+    path = [visit for each in openings if each.is_earlier for visit in path_to(each.visit)]
+    for visit in islice(chain(path, _helpers(path)), _MAX_FOLLOWED):
+        if visit.raw.changed or any(not call.is_nested for call in visit.callees):
+            return []
+    return path
 
 
 def _is_first_value(states: States, visit: Visit) -> bool:

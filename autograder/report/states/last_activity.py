@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from autograder.base.failure import Failure, Kind
-from autograder.cluster.execution import Visit
+from autograder.cluster.execution import Call, Visit
 from autograder.cluster.states import States
 from autograder.report.diagram_input import Scene
 from autograder.report.states.calls import (
@@ -77,6 +77,25 @@ class LastActivity:
             return Opening(steps[last].visits[0], "the last step ended")
         return Opening(latest, f"{owner_of(latest.call, self._scene.operations)} acted last")
 
+    def previous_request(self, found: list[Opening]) -> Opening | None:
+        """Find the last request of another kind that the first opening's node handled before it.
+
+        A replica that ignores an update and then reports the old value has no writer to link to.
+        """
+        start, operations = found[0].visit, self._scene.operations
+        if start.call is None:
+            return None
+        owner = owner_of(start.call, operations)
+        shown = {e.call.function for each in found for e in each.visit.stack() if e.call}
+        for visit in visits_until(self._states, self._states.steps[start.step].end):
+            call = visit.call
+            if call is None or call.function in shown or visit.order > start.order:
+                continue
+            if _handles_request(call) and owner_of(call, operations) == owner:
+                words = f"{owner} ran {call.function.name} before that"
+                return Opening(visit, words, is_earlier=True)
+        return None
+
     def _is_suspect(self, visit: Visit) -> bool:
         if visit.call is None or (self._files and visit.call.function.file not in self._files):
             return False
@@ -87,11 +106,16 @@ def _place(visit: Visit) -> object:
     return visit.call and (visit.call.node, visit.call.function.file, visit.first)
 
 
+def _handles_request(call: Call) -> bool:
+    """Return whether a message or the test has made a call. A test's look at a property is no request."""
+    is_invoked = call.invocation is not None and not (call.caller or is_getter(call))
+    return is_invoked or isinstance(call.cause, int)
+
+
 def _is_action(visit: Visit) -> bool:
-    """Return whether a statement has an effect or handles an input. A test's look at a property is none."""
+    """Return whether a statement has an effect, or handles a request or a reply."""
     assert visit.call is not None
-    is_called = not (visit.call.invocation is None or visit.call.caller or is_getter(visit.call))
-    return has_effect(visit) or is_called or isinstance(visit.waker or visit.call.cause, int)
+    return has_effect(visit) or _handles_request(visit.call) or isinstance(visit.waker, int)
 
 
 def _after_reply(visit: Visit) -> Visit:

@@ -2,6 +2,7 @@
 
 They are those behind the exception or the events that the check has rejected. If a check names no
 event, the search begins at the suspects' last answer to the test, or else at their last action.
+The last place to begin is the node's previous request.
 """
 
 from __future__ import annotations
@@ -31,7 +32,8 @@ def openings(scene: Scene) -> list[Opening]:
         found.insert(0, activity.last_action())
     distinct = {each.visit: each for each in reversed(found)}
     ordered = [each for each in found if distinct[each.visit] is each]
-    return sorted(ordered, key=lambda each: each.visit.call is None)[:_MAX_OPENINGS]
+    found = sorted(ordered, key=lambda each: each.visit.call is None)[:_MAX_OPENINGS]
+    return [*found, *filter(None, [activity.previous_request(found)])]
 
 
 def with_source(states: States, found: list[Opening]) -> list[Opening]:

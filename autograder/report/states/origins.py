@@ -71,7 +71,8 @@ def _sources(states: States, visit: Visit, is_waker: bool = False) -> Iterator[V
         found = [
             e for e in results if e.ending is Ending.RAISED or (keeps and e.result not in NOTHING)
         ]
-        is_used = not used.isdisjoint(whole)
+        # An exception that was caught on the way has chosen the branch.
+        is_used = each.ending is Ending.RAISED or not used.isdisjoint(whole)
         waker = states.execution.senders.get(waker) if isinstance(waker, int) else waker
         source = found[0] if found and is_used else waker
         if source is not None and source.call is not None:

@@ -21,11 +21,15 @@ from labs.node.hosts.control import Ending
 
 
 class Opening(NamedTuple):
-    """A statement or step, the event that it stands for in words, and a remark on the statement."""
+    """A statement or step, the event that it stands for in words, and a remark on the statement.
+
+    `is_earlier` marks a request that only preceded the failure.
+    """
 
     visit: Visit
     event: str
     remark: str = ""
+    is_earlier: bool = False
 
 
 class RejectedStatements:
@@ -80,7 +84,7 @@ class RejectedStatements:
         if event.kind not in ("start", "ask"):
             name, *values = event.notification or [""]
             action = (
-                f"reported {format_call(str(name), *values)}" if name else f"did {event.detail}"
+                f"reported {format_call(str(name), *values)}" if name else f"called {event.detail}"
             )
             return self._execution.actors.get(index), f"{event.node} {action}"
         step = self._states.step_for_event(event.node, event.now, event.kind)

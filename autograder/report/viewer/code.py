@@ -249,4 +249,6 @@ class _Encoder:
 
 def _waker(visit: Visit) -> Origin:
     """Return what has ended a statement's own wait. If it waits in a callee, that has the link."""
-    return None if visit.waker is None or nested_calls(visit) else visit.waker
+    if visit.waker is None or any(call.visits[0].step < visit.step for call in nested_calls(visit)):
+        return None
+    return visit.waker

@@ -148,6 +148,22 @@ class Server(Account, Node):
         data = self.disk.open("balance", "rb").read()
         return data.decode()
 
+    async def relay(self):
+        self.outcome = asyncio.Future()
+        self.spawn(self.work())
+        return await self.outcome
+
+    async def work(self):
+        try:
+            outcome = self.refuse("text")
+        except KeyError as error:
+            outcome = repr(error)
+        self.outcome.set_result(outcome)
+
+    def refuse(self, key):
+        if key:
+            raise KeyError(key)
+
 class Card:
     def __init__(self, owner):
         self.owner = owner
@@ -221,6 +237,16 @@ def test_a_constructor_is_no_writer_of_the_arguments_that_it_stores(excerpt):
 
 def test_a_value_from_a_file_has_the_files_last_writer(excerpt):
     assert marked(excerpt(calling("save", "wrap", "load")), "save")
+
+
+def test_a_result_has_the_exception_that_it_was_made_from(excerpt):
+    assert "raise KeyError(key)" in fit_excerpt(excerpt(calling("relay")), 17, 90)
+
+
+@pytest.mark.parametrize(("earlier", "is_quoted"), [("loop", True), ("wrap", False)])
+def test_the_previous_request_is_a_writer_if_it_changed_nothing(excerpt, earlier, is_quoted):
+    code = excerpt(calling(earlier, "compare"))
+    assert (f" ran {earlier} " in format_excerpt(code)) == is_quoted
 
 
 def test_a_call_is_quoted_with_its_values_and_the_last_writer_of_its_field(excerpt):

@@ -65,7 +65,10 @@ class Worker(Node):
         self.jobs = asyncio.Queue()
 
     async def main(self):
-        self.job = await self.jobs.get()
+        self.take(await self.jobs.get())
+
+    def take(self, job):
+        self.job = job
 
     async def submit(self):
         await asyncio.sleep(0.1)

@@ -134,6 +134,11 @@ def test_a_page_without_room_keeps_what_the_opening_links_to(scene, opened, monk
         assert viewer.text(".debug-remark").endswith("did not run in the part that is recorded.")
 
 
+def test_the_trail_offers_the_previous_request_of_another_kind(viewer):
+    viewer.page.get_by_role("button", name="Or begin where c1 ran shout before that").click()
+    assert current(viewer) == line_of('send("nobody"')
+
+
 def test_a_read_of_a_file_links_to_its_last_write(viewer):
     select_line(viewer, '"rb"')
     follow(viewer, "where the file was saved")
