@@ -21,6 +21,11 @@ from tests.warm import run_module, run_pytest
 ECHO = "labs/gossip::test_echo", "--host", "inline"
 RIGHT, WRONG = "return EchoOk(request.echo)", "print('about', 'to', 'err'); return EchoOk(1)"
 STUB = 'raise NotImplementedError("EchoNode.echo is not implemented")'
+OPEN_LOCK = """class Lock:
+    def __init__(self, *arguments): pass
+    async def acquire(self): pass
+    async def release(self): pass
+"""
 FAILURE = TestVerdict("test_a", 0, 1, Verdict.FAIL, "", "wrong", 1, "pytest a", 0, 0)
 
 
@@ -31,9 +36,14 @@ def write_echo(root, statement=WRONG):
     return root / "gossip"
 
 
+def linked_pages(output):
+    links = re.findall(r"(?m)^ *debugger  (file:\S+)$", output)
+    return [Path(url2pathname(urlparse(link).path)) for link in links]
+
+
 def linked_page(output):
-    [link] = re.findall(r"(?m)^ *debugger  (file:\S+)$", output)
-    return Path(url2pathname(urlparse(link).path))
+    [page] = linked_pages(output)
+    return page
 
 
 def pages_in(directory):
@@ -85,17 +95,19 @@ def test_a_submissions_page_goes_to_the_cache_of_pytest(tmp_path):
 
 @pytest.mark.slow
 def test_grade_links_only_in_ones_own_labs(tmp_path):
-    write_echo(tmp_path / "ann")
-    options = "--lab=gossip", "--seeds=1", "--minimize=0"
+    shutil.copytree(REPOSITORY / "labs/lock", tmp_path / "ann/lock")
+    write_root(tmp_path, {"ann/lock/lock.py": OPEN_LOCK})
+    options = "--lab=lock", "--seeds=1", "--minimize=0"
     assert "debugger  " not in autograder(tmp_path, "grade", "ann", *options, code=1)
     assert pages_in(tmp_path) == []
     (tmp_path / "ann").rename(tmp_path / "labs")
     for verbosity in ((), ("-v",)):
         output = autograder(tmp_path, "grade", *options, *verbosity, code=1)
-        assert pages_in(tmp_path) == [linked_page(output)]
+        assert {*pages_in(tmp_path)} == {*linked_pages(output)} != set()
 
 
 @pytest.mark.slow
+@pytest.mark.nightly
 def test_next_links_to_the_page_of_the_present_code(tmp_path):
     echo = write_echo(tmp_path / "labs", RIGHT) / "echo.py"
     shutil.copy(REPOSITORY / "solutions/gossip/unique_ids.py", echo.parent)

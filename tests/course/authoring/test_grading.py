@@ -49,8 +49,10 @@ def repeat_command(report):
     "command",
     [
         "autograder grade submitted/bob --lab vote",
-        "autograder grade submitted/bob/vote",
-        "autograder grade submitted/bob --course course.toml",
+        pytest.param("autograder grade submitted/bob/vote", marks=pytest.mark.nightly),
+        pytest.param(
+            "autograder grade submitted/bob --course course.toml", marks=pytest.mark.nightly
+        ),
         "pytest submitted/bob/vote",
     ],
 )
