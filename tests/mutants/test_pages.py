@@ -4,7 +4,7 @@ import pytest
 
 from autograder.report.states.failed_run import quote_calls
 from autograder.report.viewer.pages import run_page
-from tests.mutants.mutants import SOLUTIONS, all_mutants, apply
+from tests.mutants.mutants import HERE, SOLUTIONS, all_mutants, apply, read
 from tests.mutants.recorded import failed_run, scene_of
 
 
@@ -16,3 +16,11 @@ def test_page_is_built(mutant, tmp_path):
     quote_calls(outcome)
     if outcome.trace.events:
         assert name in run_page(mutant.lab, scene_of(name, outcome))
+
+
+def test_an_endless_recursion_is_the_reason_for_missing_code(tmp_path):
+    mutant = read(HERE / "lock/looks_by_recursion.toml")
+    root = apply(mutant, SOLUTIONS, tmp_path / "root")
+    outcome = failed_run(mutant.lab, mutant.recipe.caught_by[0], root)
+    # Whether the replay reaches the limit in the same call depends on Python's version.
+    assert outcome.states.steps or "recursion" in outcome.states.notice

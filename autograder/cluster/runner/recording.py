@@ -25,6 +25,8 @@ DIFFERS = (
     "The replay that records state ran differently. The program may depend on object addresses "
     "or garbage collection, or be close to a limit."
 )
+_NO_ROOM = "The program's recursion left no room on the stack to record it. See the traceback."
+_DEEP_STACK = 500  # frames, which is half of Python's limit
 
 
 def with_states(
@@ -66,7 +68,13 @@ def with_states(
         )
         transcripts = outcome.transcripts or (*printed,)
         return replace(outcome, states=log.states, transcripts=transcripts, has_diverged=False)
-    return replace(outcome, states=States(notice=DIFFERS), has_diverged=True)
+    notice = _NO_ROOM if _has_deep_stack(outcome.failure) else DIFFERS
+    return replace(outcome, states=States(notice=notice), has_diverged=True)
+
+
+def _has_deep_stack(failure: Failure | None) -> bool:
+    frames = failure.traceback.raised.frames if failure and failure.traceback else ()
+    return sum(each.omitted for each in frames) > _DEEP_STACK
 
 
 @contextmanager
