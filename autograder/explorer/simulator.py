@@ -23,7 +23,7 @@ from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import VirtualEngine
 from autograder.cluster.runner.ending import INTERNAL_ERROR, Ending, judge
 from autograder.cluster.runner.outcome import Outcome
-from autograder.cluster.runner.recording import DIFFERS, without_breakpoints
+from autograder.cluster.runner.recording import DIFFERS, without_hooks
 from autograder.cluster.runner.settings import TIME_LIMIT
 from autograder.cluster.state_log import StateLog
 from autograder.cluster.states import States
@@ -127,7 +127,7 @@ class Simulator:
         outcome = execution.outcome
         if outcome.infinite_loop or is_debugger_attached():
             return execution  # the replay would take seconds, or stop at the breakpoints again
-        with without_breakpoints():
+        with without_hooks():
             again = self._run_schedule(execution.schedule, outcome.seed, True, records=True).outcome
         states = again.states if again.digest == outcome.digest else States(notice=DIFFERS)
         return replace(execution, outcome=replace(outcome, states=states))

@@ -116,9 +116,6 @@ class InlineHost:
     def close(self) -> None:
         """Finalize the abandoned tasks without any effect, and undo every change to the process."""
         try:
-            # A process would run no finalizer, so their errors are not reported. For example, closing a
-            # task that waits 500 calls deep exceeds the recursion limit.
-            self._patches.replace(sys, "unraisablehook", lambda _: None)
             self._finalize_abandoned()
         finally:
             self._patches.undo()

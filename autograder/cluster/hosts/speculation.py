@@ -91,6 +91,8 @@ class SpeculativeHost(InlineHost):
         if not self._open_files:
             super()._finalize_abandoned()
             return
+        # A process would run no finalizer, so their errors are not reported.
+        self._patches.replace(sys, "unraisablehook", lambda _: None)
         self.run_as(self._garbage_owner, super()._finalize_abandoned)
         self.run_as(self._garbage_owner, self._collect_garbage)
 

@@ -57,7 +57,7 @@ def with_states(
     is_long = len(outcome.trace.events) > MAX_RECORDED_EVENTS
     log = StateLog(before_step, periods, recorded_from=max(periods[0][0], 0) * is_long)
     try:
-        with without_breakpoints():
+        with without_hooks():
             again = runner.replay(test, outcome, plan, log)
     except (ClusterError, OSError) as reason:
         return replace(outcome, states=States(notice=f"The replay failed: {reason}"))
@@ -78,13 +78,18 @@ def _has_deep_stack(failure: Failure | None) -> bool:
 
 
 @contextmanager
-def without_breakpoints() -> Iterator[None]:
-    """Ignore `breakpoint()` during a replay, because the original run has already stopped there."""
-    hook, sys.breakpointhook = sys.breakpointhook, lambda *args, **options: None
+def without_hooks() -> Iterator[None]:
+    """Ignore `breakpoint()` and finalizers' errors in a replay, because the original run has had its own.
+
+    Tracing takes room on the stack, so a deep recursion can raise such errors only in the replay. pytest
+    would report them in place of the test's failure.
+    """
+    hooks = sys.breakpointhook, sys.unraisablehook
+    sys.breakpointhook = sys.unraisablehook = lambda *args, **options: None
     try:
         yield
     finally:
-        sys.breakpointhook = hook
+        sys.breakpointhook, sys.unraisablehook = hooks
 
 
 def _periods(outcome: Outcome, around: Sequence[int]) -> tuple[tuple[int, int], ...]:
