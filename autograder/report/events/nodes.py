@@ -72,7 +72,7 @@ def describe_event(event: Event, node: str, is_restart: bool) -> str:
     return f"{node}: {text}" if event.kind in _FILE_KINDS else f"{node} {text}"
 
 
-def _describe_file_operation(access: FileAccess) -> str:
+def describe_file_operation(access: FileAccess) -> str:
     """Describe a file or disk operation: `rename a.new to a`, `sync the directory`."""
     verb = access.event.removeprefix("disk.").removeprefix("os.")
     target = access.target and f" to {access.target}"
@@ -113,7 +113,7 @@ def _name_and_text(event: Event, kind: str, is_restart: bool) -> tuple[str, str]
     if match := _describe_fake_raft(event):
         name, text = match
     elif event.access:
-        action = _describe_file_operation(event.access)
+        action = describe_file_operation(event.access)
         text = f"{verb} before it can {action}" if kind == "crash" else f"{kind}: {action}"
     elif kind == "strike":
         text = f"{text.removeprefix('when ')} (simulated on a copy of the disk)"

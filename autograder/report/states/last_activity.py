@@ -92,7 +92,7 @@ class LastActivity:
             if call is None or call.function in shown or visit.order > start.order:
                 continue
             if _handles_request(call) and owner_of(call, operations) == owner:
-                words = f"{owner} ran {call.function.name} before that"
+                words = f"{owner} ran {call.function.name} earlier"
                 return Opening(visit, words, is_earlier=True)
         return None
 

@@ -10,6 +10,7 @@ from autograder.checkers.history import Operation
 from autograder.cluster.execution import Visit
 from autograder.cluster.states import States
 from autograder.report.diagram_input import Scene
+from autograder.report.events.nodes import describe_file_operation
 from autograder.report.states.calls import (
     innermost,
     last_in_step,
@@ -82,10 +83,11 @@ class RejectedStatements:
         """Find the statement behind a notification, a file operation, a start or a test's call."""
         event, steps = self._scene.events[index], self._states.steps
         if event.kind not in ("start", "ask"):
-            name, *values = event.notification or [""]
-            action = (
-                f"reported {format_call(str(name), *values)}" if name else f"called {event.detail}"
-            )
+            if event.access:
+                action = f"began to {describe_file_operation(event.access)}"
+            else:
+                name, *values = event.notification or [""]
+                action = f"reported {format_call(str(name), *values)}"
             return self._execution.actors.get(index), f"{event.node} {action}"
         step = self._states.step_for_event(event.node, event.now, event.kind)
         visits = [] if step is None else steps[step].visits

@@ -135,8 +135,18 @@ def test_a_page_without_room_keeps_what_the_opening_links_to(scene, opened, monk
 
 
 def test_the_trail_offers_the_previous_request_of_another_kind(viewer):
-    viewer.page.get_by_role("button", name="Or begin where c1 ran shout before that").click()
+    viewer.page.get_by_role("button", name="Or begin where c1 ran shout earlier").click()
     assert current(viewer) == line_of('send("nobody"')
+
+
+def test_the_trail_describes_a_file_operation_as_the_diagram_does(tmp_path):
+    async def test(cluster):
+        await cluster.start("app/relay.py:Store")
+        [client] = await cluster.clients(1, "app/relay.py:Client")
+        await client.invoke("add", 1)
+        raise WRONG.broken("wrong", rejected=[e for e in cluster.trace.events if e.access][-1])
+
+    assert code.code_of(scene_of(run(tmp_path, test))).openings[0][1] == "n1 began to fsync total"
 
 
 def test_a_read_of_a_file_links_to_its_last_write(viewer):
