@@ -14,10 +14,11 @@ import click
 from autograder.base.sanitize import MAX_EVIDENCE, line
 from autograder.base.verdict import Verdict
 from autograder.checkers.check import DEFAULT_BUDGET
-from autograder.checkers.histories.entries import MAX_HISTORY_BYTES, BadHistory, read_limited
+from autograder.checkers.histories.entries import BadHistory
 from autograder.checkers.histories.evidence_search import REGISTER_EFFORT, with_evidence, with_order
 from autograder.checkers.histories.judge import Judged, decide
 from autograder.checkers.histories.models import MODELS, TRANSACTIONS, Initial
+from autograder.checkers.histories.parsing import MAX_HISTORY_BYTES, read_limited
 from autograder.checkers.histories.times import UNITS
 from autograder.checkers.minimize import DEFAULT_EFFORT
 from autograder.cli import check_output, exits

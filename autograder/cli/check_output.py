@@ -167,8 +167,7 @@ def _entries(record: Record) -> list[ParsedEntry]:
 
 
 def _locate(entry: ParsedEntry) -> str:
-    index = entry.fields.get("index")
-    return f"{entry.where} (index {index})" if type(index) is int else entry.where
+    return f"{entry.where} (index {entry.index})" if type(entry.index) is int else entry.where
 
 
 def _times(record: Record) -> str:

@@ -46,4 +46,43 @@ def etcd_log(seed: int) -> str:
         events.append((now + duration, process, f":{outcome}\t:{name}\t{result}"))
         successor = process + CLIENTS * (outcome == "info")
         heapq.heappush(idle, (now + duration + random.uniform(0.5, 1.5), successor))
+    return _text(events)
+
+
+def register_log(operations: int, seed: int, impossible: str | None = None) -> str:
+    """Return the log of a correct register, in which a tenth of the operations time out.
+
+    If `impossible` is given, such as "nil" or a value that no client writes, one late read returns it.
+    """
+    random = Random(seed)
+    idle = sorted((random.random(), client) for client in range(CLIENTS))
+    events: list[tuple[float, int, str]] = []
+    value = "nil"
+    for number in range(operations):
+        now, process = heapq.heappop(idle)
+        name = random.choice(("read", "write", "cas"))
+        old, new = (str(random.randrange(VALUES)) for _ in range(2))
+        argument = {"read": "nil", "write": new, "cas": f"[{old} {new}]"}[name]
+        outcome, result = "ok", argument
+        applies = name == "write" or (name == "cas" and value == old)
+        if name == "read":
+            result = value
+            if impossible is not None and number > 0.9 * operations:
+                result, impossible = impossible, None
+        elif random.random() < 0.15:
+            outcome, result = "info", ":timed-out"
+            applies = applies and random.random() < 0.5
+        elif not applies:
+            outcome = "fail"
+        value = new if applies else value
+        # The operation takes effect at `now`, somewhere inside its interval.
+        before, after = random.uniform(0, 0.5), random.uniform(0.01, 0.5)
+        events.append((now - before, process, f":invoke\t:{name}\t{argument}"))
+        events.append((now + after, process, f":{outcome}\t:{name}\t{result}"))
+        successor = process + CLIENTS * (outcome == "info")
+        heapq.heappush(idle, (now + after + random.uniform(0.51, 0.6), successor))
+    return _text(events)
+
+
+def _text(events: list[tuple[float, int, str]]) -> str:
     return "".join(f"INFO  jepsen.util - {who}\t{text}\n" for _, who, text in sorted(events))

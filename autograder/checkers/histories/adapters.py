@@ -13,6 +13,7 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from autograder.checkers import Model, Operation
@@ -23,6 +24,7 @@ from autograder.checkers.histories.entries import BadHistory
 from autograder.checkers.histories.operations import Record, Recording
 from autograder.checkers.histories.steps import TXN
 from autograder.checkers.histories.values import (
+    EXACT,
     SEQUENCE,
     BadValue,
     Notation,
@@ -36,8 +38,6 @@ from autograder.checkers.histories.values import (
     source_of,
 )
 from autograder.checkers.model import ABORTED, MISMATCH, MISSING
-
-UNSET = object()  # represents a missing `--initial`, because null is a value
 
 
 class _Unsuitable(Exception):
@@ -57,15 +57,19 @@ def adapt(
     if model.personal and not recording.has_processes:
         raise BadHistory(f"the model {model.name!r} needs a process in each event")
     operations = []
+    notation, adapter = recording.notation, ADAPTERS.get(name)
     for record in recording.records:
         try:
-            if built_in:
-                operation = exact_operation(record, recording.notation)
-                operations.append(ADAPTERS[name](_check_echo(record, operation, name)))
+            if adapter is None:
+                operations.append(_plain_operation(record, notation))
+            elif record.echo is None:
+                operations.append(adapter(exact_operation(record, notation)))
             else:
-                operations.append(_plain_operation(record, recording.notation))
+                operations.append(
+                    adapter(_with_echo(record, exact_operation(record, notation), name))
+                )
         except (BadValue, _Unsuitable) as error:
-            raise record.last.error(str(error)) from None
+            raise record.last.bad(str(error)) from None
     if initial is not UNSET:
         model = dataclasses.replace(model, initial=_initial_state(recording, name, model, initial))
     if built_in:
@@ -83,12 +87,14 @@ def exact_operation(record: Record, notation: Notation) -> Operation:
     See `values.exact`. Raises `BadHistory`.
     """
     operation, entry = record.operation, record.start
+    if type(operation.result) in EXACT and EXACT.issuperset(map(type, operation.args)):
+        return operation
     try:
         args = tuple([exact(arg, notation) for arg in operation.args])
         entry = record.last
         return replace(operation, args=args, result=exact(operation.result, notation))
     except BadValue as error:
-        raise entry.error(str(error)) from None
+        raise entry.bad(str(error)) from None
 
 
 def _plain_operation(record: Record, notation: Notation) -> Operation:
@@ -113,25 +119,24 @@ def reject_independent_keys(recording: Recording, name: str) -> None:
     advice = "pass --model cas-store" if is_register else "check each key separately"
     keys: dict[str, Record] = {}
     for record in recording.records:
-        fields = record.start.fields
-        if "key" in fields:
-            keys.setdefault(brief(fields["key"], recording.notation, 1_000), record)
+        if record.start.key is not UNSET:
+            keys.setdefault(brief(record.start.key, recording.notation, 1_000), record)
         if len(keys) > 1:
             first, second = keys
-            raise record.start.error(
+            raise record.start.bad(
                 f"the key is {second:.80} here and {first:.80} in {keys[first].start.where}, but the "
                 f"model {name} has no keys: {advice}"
             )
-        value = fields.get("value")
+        value = record.start.value
         if record.operation.name == "read" and _is_key_with_nil(value, record):
-            raise record.start.error(
+            raise record.start.bad(
                 f"the read is invoked with {record.start.show(value)}, which is Jepsen's [key value] "
                 f"form for independent keys, but the model {name} has no keys: {advice}"
             )
 
 
 def _is_key_with_nil(value: Any, record: Record) -> bool:
-    is_invocation = name_of(record.start.fields.get("type")) == "invoke"
+    is_invocation = record.start.type == "invoke"
     return is_invocation and isinstance(value, SEQUENCE) and len(value) == 2 and value[1] is None
 
 
@@ -146,12 +151,12 @@ def _is_echo(value: Any, operation: Operation) -> bool:
     return value in (args[-1], args, args[1:])
 
 
-def _check_echo(record: Record, operation: Operation, name: str) -> Operation:
+def _with_echo(record: Record, operation: Operation, name: str) -> Operation:
     """Use the value in an update's `ok` event as the operation's result, so that it is validated.
 
     Appends, counters and versioned stores are skipped, because the value's meaning is unknown there.
     """
-    if record.echo is None or operation.name == "append" or name in ("counter", "versioned-store"):
+    if operation.name == "append" or name in ("counter", "versioned-store"):
         return operation
     return replace(operation, result=exact(record.echo, record.last.notation))
 
@@ -162,7 +167,7 @@ def _note_unchecked_echoes(recording: Recording, operations: list[Operation]) ->
             try:
                 echo = exact(record.echo, recording.notation)
             except BadValue as error:
-                raise record.last.error(str(error)) from None
+                raise record.last.bad(str(error)) from None
             if not _is_acknowledgment(echo) and not _is_echo(echo, operation):
                 recording.notes.append(
                     f"the values in the ok events of {operation.name} differ from the arguments, first "
@@ -211,15 +216,18 @@ def _key_value(operation: Operation) -> Operation:
     """Translate an operation for the `KeyValue` model, in which a missing key or null is `""`."""
     if operation.name == "get":
         missing = operation.error == MISSING.code or (
-            succeeded(operation) and operation.result is None
+            operation.result is None and succeeded(operation)
         )
         return replace(operation, error=None, result="") if missing else operation
     key, value = operation.args
     if operation.name == "put":
-        return replace(_update(operation), args=(key, "" if value is None else value))
-    if not isinstance(value, str | tuple):
+        return (
+            _update(operation) if value is not None else replace(_update(operation), args=(key, ""))
+        )
+    if not isinstance(value, (str, tuple)):
         raise _Unsuitable(f"append takes a string, but got {value!r:.80}")
-    return replace(operation, result=None) if source_of(operation.result) is True else operation
+    is_true = operation.result is not None and source_of(operation.result) is True
+    return replace(operation, result=None) if is_true else operation
 
 
 def _versioned_store(operation: Operation) -> Operation:

@@ -12,9 +12,11 @@ import json
 import math
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from functools import lru_cache
 from json.decoder import scanstring  # type: ignore[attr-defined]
 from typing import Any
+
+from msgspec import Struct
 
 # A string with escapes is left to `scanstring`: a regular expression needs memory for each repetition.
 TOKEN = re.compile(
@@ -69,22 +71,19 @@ class Atom:
         return self.text
 
 
-@dataclass(slots=True, eq=False)
-class Map:
+class Map(Struct, eq=False):
     """The entries of a map, in file order. A `dict` would merge the keys 1, 1.0 and true."""
 
     pairs: list[tuple[Any, Any]]
 
 
-@dataclass(slots=True, eq=False)
-class Set:
+class Set(Struct, eq=False):
     """The members of a set, in file order."""
 
     members: list[Any]
 
 
-@dataclass(slots=True, eq=False)
-class Tagged:
+class Tagged(Struct, eq=False):
     """A tagged value, such as `#uuid "..."`."""
 
     tag: str
@@ -100,6 +99,22 @@ def read(text: str) -> Iterator[Any]:
             yield to_python(value)
         except TypeError:
             raise reader.bad("a map is used as the key of a map") from None
+
+
+@lru_cache(maxsize=4_000)
+def first_value(text: str) -> Any:
+    """Return the first value in `text`, as `Reader` does. Raises `BadEdn`, or `EOFError` if there is none.
+
+    Most values of a history appear again soon, and then this returns the same object.
+    """
+    if text.isdigit() and text.isascii() and len(text) <= MAX_DIGITS:
+        return int(text)
+    if text[:1] == '"' and "\\" not in text and (end := text.find('"', 1)) > 0:
+        return text[1:end]
+    reader = Reader(text)
+    if (token := reader.next()) is None:
+        raise EOFError
+    return reader.value(*token)
 
 
 def to_python(value: Any) -> Any:
@@ -133,6 +148,14 @@ class Reader:
         self._line += self._text.count("\n", self._counted, self._at)
         self._counted = self._at
         return self._line
+
+    def peek(self, length: int) -> str:
+        """Return the characters at the cursor, up to `length` of them."""
+        return self._text[self._at : self._at + length]
+
+    def skip(self, length: int) -> None:
+        """Move the cursor past characters that the caller has read."""
+        self._at += length
 
     def next(self) -> tuple[str, str] | None:
         """Return the kind and the text of the next token, or None at the end of the input."""

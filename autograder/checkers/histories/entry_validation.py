@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec import UNSET
+
 from autograder.checkers.calls import is_definite
 from autograder.checkers.histories.entries import OTHER_NAMES, ParsedEntry
 from autograder.checkers.histories.steps import TXN
@@ -18,11 +20,11 @@ FAILURES = ("fail", "failed", "info", "error", "timeout", "unknown")  # as a `ty
 
 def error_code(entry: ParsedEntry) -> int | None:
     """Return the error code of a whole operation, or None if it has none."""
-    error = entry.fields.get("error")
+    error = entry.error
     if error is None or error is False or error == "":
         return None
     if type(error) is not int:
-        raise entry.error(
+        raise entry.bad(
             f"error is {entry.show(error)}, but must be one of the codes in docs/protocol.md, for "
             "example 0 for a timeout or 14 for an operation that had no effect"
         )
@@ -34,17 +36,13 @@ def check_outcome(
 ) -> None:
     """Reject a whole operation whose times, result and error contradict each other."""
     if returned is not None and returned < invoked:
-        raise entry.error("this operation returned before it was invoked")
+        raise entry.bad("this operation returned before it was invoked")
     if returned is None and error is not None and is_definite(error):
-        raise entry.error(f"this operation failed with error {error}, but has no 'returned' time")
-    if (
-        returned is None
-        and result is not None
-        and (result not in EMPTY or "returned" not in entry.fields)
-    ):
-        raise entry.error("this operation has a result, but no 'returned' time")
-    if error is not None and result not in EMPTY and name_of(entry.fields["name"]) != TXN:
-        raise entry.error(f"this operation has both a result and the error {error}")
+        raise entry.bad(f"this operation failed with error {error}, but has no 'returned' time")
+    if returned is None and result is not None and (result not in EMPTY or entry.returned is UNSET):
+        raise entry.bad("this operation has a result, but no 'returned' time")
+    if error is not None and result not in EMPTY and entry.name != TXN:
+        raise entry.bad(f"this operation has both a result and the error {error}")
 
 
 def check_other_names(entry: ParsedEntry, lacks_result: bool) -> None:
@@ -52,26 +50,29 @@ def check_other_names(entry: ParsedEntry, lacks_result: bool) -> None:
 
     Examples are `end` instead of `returned`, and `output` instead of `result`.
     """
-    fields = entry.fields
-    if fields.get("returned") is None:
+    if entry.others is None and entry.type is None:
+        return
+    fields = {**(entry.others or {}), "type": entry.type}
+    if entry.returned is UNSET:
         ignored = [(name, "returned") for name in OTHER_NAMES["returned"] if fields.get(name)]
-        ignored = [] if "returned" in fields else ignored
+    elif entry.returned is None:
+        ignored = []
     else:
         ignored = [
             (name, "result")
             for name in OTHER_NAMES["result"]
-            if "result" not in fields
+            if entry.result is UNSET
             and (fields.get(name) is False or (lacks_result and fields.get(name) is not None))
         ]
         ignored += [
             (name, "error")
             for name in ("type", *OTHER_NAMES["error"])
-            if (fields.get(name) is False and fields.get("result") is not False)
+            if (fields.get(name) is False and entry.result is not False)
             or str(name_of(fields.get(name))).lower() in FAILURES
         ]
     for name, expected in ignored:
         codes = " (14 if it had no effect, 0 if that is unknown)" if expected == "error" else ""
-        raise entry.error(
+        raise entry.bad(
             f"this operation has {name!r}: {entry.show(fields[name])}, which would be ignored; "
             f"use the field {expected!r}{codes}"
         )

@@ -6,81 +6,79 @@ An operation starts with an `invoke` event. It ends with an `ok`, a `fail` (it h
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from itertools import pairwise
+from itertools import pairwise, repeat
 from typing import Any
 
-from autograder.checkers.histories.entries import OTHER_NAMES, ParsedEntry
+from msgspec import Struct
+
+from autograder.checkers.histories.entries import OTHER_NAMES, ParsedEntry, or_null
 from autograder.checkers.histories.times import Clock, Timestamp, to_microseconds
 from autograder.checkers.histories.values import brief, name_of
 
 TYPES = ("invoke", "ok", "fail", "info")
 
 
-@dataclass(slots=True)
-class Event:
-    """One Jepsen event: an `invoke`, `ok`, `fail` or `info` entry, with its process and time parsed.
+class Event(Struct, gc=False):
+    """One Jepsen event: an `invoke`, `ok`, `fail` or `info` entry, with its time parsed.
 
     `tick` is its position in time, in microseconds.
     """
 
     entry: ParsedEntry
-    type: str
-    process: str | None
     time: Timestamp | None
-    tick: int = 0
-
-
-Pair = tuple[Event | None, Event | None]  # an invocation and its completion; one may be missing
+    tick: int
 
 
 def read_events(entries: list[ParsedEntry], unit: str | None, notes: list[str]) -> list[Event]:
     """Parse events and put them in chronological order. Appends any reordering to `notes`."""
-    fractional = any(type(entry.fields.get("time")) is float for entry in entries)
-    clock = Clock(unit or ("s" if fractional and _largest_time(entries) < 1e11 else "ns"))
-    events = [_event(entry, clock) for entry in entries]
-    anonymous = [event for event in events if event.process is None]
-    if 0 < len(anonymous) < len(events):
-        raise anonymous[0].entry.error("this event has no process, although others have one")
-    if inversion := _first_inversion(events):
-        return _sort_by_time(events, inversion, notes)
-    events = _sort_by_index(events, notes)
-    if inversion := _first_inversion(events):
-        raise inversion[1].entry.error(f"in the order of the indexes, {_goes_back(*inversion)}")
+    _check_types_and_processes(entries)
+    times = [entry.time for entry in entries if entry.time is not None]
+    if not times:
+        events = _sort_by_index(list(map(Event, entries, repeat(None), repeat(0))), notes)
+    else:
+        clock = Clock(unit or _default_unit(times))
+        events = [Event(entry, clock.parse(entry, "time"), 0) for entry in entries]
+        if inversion := _first_inversion(events):
+            return _sort_by_time(events, inversion, notes)
+        events = _sort_by_index(events, notes)
+        if inversion := _first_inversion(events):
+            raise inversion[1].entry.bad(f"in the order of the indexes, {_goes_back(*inversion)}")
     if events[0].time is None:
         notes.extend(
             f"the field {name!r} was ignored: rename it to 'time' to order the events by it"
             for name in OTHER_NAMES["time"]
-            if name in events[0].entry.fields
+            if name in (events[0].entry.others or ())
         )
-    first = min((event.time.nanoseconds for event in events if event.time), default=0)
-    tick = -1
-    for event in events:  # file order breaks ties, as in Jepsen
-        elapsed = (event.time.nanoseconds - first) // 1_000 if event.time else 0
-        tick = event.tick = max(tick + 1, elapsed)
+    _assign_ticks(events)
     return events
 
 
-def client_name(entry: ParsedEntry, field: str) -> str | None:
-    """Return the name of the client or process in a field, or None if it is missing."""
-    value = entry.fields.get(field)
-    name = name_of(value)
-    return name if name is None or isinstance(name, str) else brief(value, entry.notation, 1_000)
-
-
-def _largest_time(entries: list[ParsedEntry]) -> float:
-    times = (entry.fields.get("time") for entry in entries)
-    return max(time for time in times if isinstance(time, int | float))
-
-
-def _event(entry: ParsedEntry, clock: Clock) -> Event:
-    kind = name_of(entry.fields.get("type"))
-    if kind not in TYPES:
-        raise entry.error(
-            f"the type of this event is {entry.show(entry.fields.get('type'))}, but must be one of "
+def _check_types_and_processes(entries: list[ParsedEntry]) -> None:
+    for entry in [each for each in entries if each.type not in TYPES]:
+        raise entry.bad(
+            f"the type of this event is {entry.show(entry.type)}, but must be one of "
             f"{', '.join(TYPES)}"
         )
-    return Event(entry, kind, client_name(entry, "process"), clock.parse(entry, "time"))
+    anonymous = [entry for entry in entries if entry.process is None]
+    if 0 < len(anonymous) < len(entries):
+        raise anonymous[0].bad("this event has no process, although others have one")
+
+
+def _default_unit(times: list[Any]) -> str:
+    is_fractional = float in map(type, times)
+    numbers = (time for time in times if isinstance(time, int | float))
+    return "s" if is_fractional and max(numbers) < 1e11 else "ns"
+
+
+def _assign_ticks(events: list[Event]) -> None:
+    """Give each event a later tick than the one before, so that order breaks ties, as in Jepsen."""
+    first = min([event.time.nanoseconds for event in events if event.time], default=0)
+    tick = -1
+    for event in events:
+        tick += 1
+        if event.time and (elapsed := (event.time.nanoseconds - first) // 1_000) > tick:
+            tick = elapsed
+        event.tick = tick
 
 
 def _first_inversion(events: list[Event]) -> tuple[Event, Event] | None:
@@ -88,11 +86,14 @@ def _first_inversion(events: list[Event]) -> tuple[Event, Event] | None:
 
     Jepsen often logs two invocations in the wrong order, and that changes nothing.
     """
+    times = [event.time.nanoseconds for event in events if event.time]
+    if times == sorted(times):
+        return None
     latest: dict[bool, Event] = {}  # among invocations, and among completions
-    only_completions = all(event.type != "invoke" for event in events)
+    only_completions = all(event.entry.type != "invoke" for event in events)
     for event in events:
         if event.time is not None:
-            invokes = event.type == "invoke"
+            invokes = event.entry.type == "invoke"
             other = latest.get(False if only_completions else not invokes)
             if other is not None and _nanoseconds(other) > _nanoseconds(event):
                 return other, event
@@ -111,15 +112,15 @@ def _sort_by_time(
     latest: dict[str | None, Event] = {}
     for event in events:
         if event.time is None:
-            raise event.entry.error(
+            raise event.entry.bad(
                 f"this event has no time, so the events cannot be sorted ({_goes_back(*inversion)})"
             )
-        before = latest.get(event.process, event)
+        before = latest.get(event.entry.process, event)
         if _nanoseconds(before) > _nanoseconds(event):
-            raise event.entry.error(
+            raise event.entry.bad(
                 f"the events of one process must be in order, but {_goes_back(before, event)}"
             )
-        latest[event.process] = event
+        latest[event.entry.process] = event
     notes.append(f"the events were sorted by time, because {_goes_back(*inversion)}")
     ticks = to_microseconds(event.time for event in events)
     for event in events:  # equal times are concurrent, because the file order is not reliable
@@ -135,9 +136,9 @@ def _goes_back(before: Event, after: Event) -> str:
 
 
 def _sort_by_index(events: list[Event], notes: list[str]) -> list[Event]:
-    indexes: list[Any] = [event.entry.fields.get("index") for event in events]
-    if any(type(index) is not int for index in indexes):
+    if any(type(event.entry.index) is not int for event in events):
         return events
+    indexes = [event.entry.index for event in events]
     back = next((i for i, (a, b) in enumerate(pairwise(indexes), start=1) if b < a), None)
     if back is None:
         return events
@@ -147,57 +148,57 @@ def _sort_by_index(events: list[Event], notes: list[str]) -> list[Event]:
         return events
     if all(event.time is not None for event in events):
         notes.append(f"the events were sorted by time and then by index, because {problem}")
-        return sorted(events, key=lambda event: (_nanoseconds(event), event.entry.fields["index"]))
+        return sorted(events, key=lambda event: (_nanoseconds(event), event.entry.index))
     notes.append(f"the events were sorted by index, because {problem}")
-    return sorted(events, key=lambda event: event.entry.fields["index"])
+    return sorted(events, key=lambda event: event.entry.index)
 
 
-def pair_events(events: list[Event]) -> list[Pair]:
-    """Match invocations with completions, in order of invocation. Raises `BadHistory`."""
-    if all(event.type != "invoke" for event in events):
-        return [(None, event) for event in events]
+def pair_events(events: list[Event]) -> tuple[list[Event], list[Event | None]]:
+    """Return the invocations in order, and the completion of each, if any. Raises `BadHistory`."""
     invocations: list[Event] = []
-    completions: dict[int, Event] = {}
+    completions: list[Event | None] = []
     pending: dict[str | None, int] = {}  # positions in `invocations`, by process or by request
-    overlapping = events[0].process is None and any(
-        first.type == second.type == "invoke" for first, second in pairwise(events)
+    overlapping = events[0].entry.process is None and any(
+        first.entry.type == second.entry.type == "invoke" for first, second in pairwise(events)
     )
     for event in events:
-        key = _request(event.entry) if overlapping else event.process
-        if event.type == "invoke":
+        entry = event.entry
+        key = _request(entry) if overlapping else entry.process
+        if entry.type == "invoke":
             if key in pending:
-                raise event.entry.error(_second_invocation(event, invocations[pending[key]]))
+                raise entry.bad(_second_invocation(entry, invocations[pending[key]].entry))
             pending[key] = len(invocations)
             invocations.append(event)
+            completions.append(None)
         elif key in pending:
             completions[pending.pop(key)] = event
         else:
-            owner = "" if event.process is None else f" of process {event.process:.40}"
-            raise event.entry.error(f"this {event.type} event{owner} has no pending invocation")
-    return [(invocation, completions.get(i)) for i, invocation in enumerate(invocations)]
+            owner = "" if entry.process is None else f" of process {entry.process:.40}"
+            raise entry.bad(f"this {entry.type} event{owner} has no pending invocation")
+    return invocations, completions
 
 
 def _request(entry: ParsedEntry) -> str:
     """Return the part of an event that its invocation and its completion have in common."""
-    name, value = name_of(entry.fields.get("f")), entry.fields.get("value")
-    if name in ("read", "get"):
+    value = or_null(entry.value)
+    if entry.f in ("read", "get"):
         value = None
     elif isinstance(value, list | tuple):
         value = [step[:2] if _is_read(step) else step for step in value]
-    return brief([name, entry.fields.get("key"), value], entry.notation, 10_000)
+    return brief([entry.f, or_null(entry.key), value], entry.notation, 10_000)
 
 
 def _is_read(step: Any) -> bool:
     return isinstance(step, list | tuple) and len(step) > 1 and name_of(step[0]) in ("r", "read")
 
 
-def _second_invocation(event: Event, first: Event) -> str:
+def _second_invocation(event: ParsedEntry, first: ParsedEntry) -> str:
     if event.process is None:
         return (
-            f"this invocation overlaps an identical one in {first.entry.where}, so their completions "
+            f"this invocation overlaps an identical one in {first.where}, so their completions "
             "cannot be distinguished: add a process to each event"
         )
     return (
-        f"process {event.process:.40} invokes an operation while the one in {first.entry.where} "
+        f"process {event.process:.40} invokes an operation while the one in {first.where} "
         "is still pending"
     )

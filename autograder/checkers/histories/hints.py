@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from itertools import islice, permutations
 from typing import Any
 
+from msgspec import UNSET
+
 from autograder.checkers import Operation
 from autograder.checkers.calls import is_definite
 from autograder.checkers.histories import edn
@@ -33,14 +35,14 @@ def hints(judged: Judged) -> Iterator[str]:
         yield f"every written value is a pair; if it is [key value], {advice}"
     for operation in (*judged.evidence[:EXAMINED], *judged.related):
         entry = judged.record(operation).last
-        if operation.error == ABORTED and _is_indefinite(error := entry.fields.get("error"), entry):
+        if operation.error == ABORTED and _is_indefinite(entry.error, entry):
             yield (
                 f"{entry.where} is a fail event, which means that the operation had no effect, but its "
-                f"error is {entry.show(error)}; use info if the outcome is unknown"
+                f"error is {entry.show(entry.error)}; use info if the outcome is unknown"
             )
     for read in (each for each in judged.evidence[:EXAMINED] if each.name in READS):
         entry = judged.record(read).last
-        if not {"result", "value", "error"} & entry.fields.keys():
+        if entry.result is UNSET and entry.value is UNSET and entry.error is None:
             yield f"{entry.where} has neither 'result' nor 'value', so it counts as null"
         if len(judged.evidence) == 1 and (write := _write_of_lookalike(read, judged)):
             yield (

@@ -12,8 +12,8 @@ import msgspec
 from autograder.base.verdict import Verdict
 from autograder.checkers import Finding, InvalidHistory, Model, Operation, check
 from autograder.checkers.check import DEFAULT_BUDGET
-from autograder.checkers.histories.adapters import UNSET, adapt
-from autograder.checkers.histories.entries import BadHistory, parse_entries
+from autograder.checkers.histories.adapters import adapt
+from autograder.checkers.histories.entries import BadHistory
 from autograder.checkers.histories.evidence_search import (
     first_wrong,
     order,
@@ -22,6 +22,7 @@ from autograder.checkers.histories.evidence_search import (
 )
 from autograder.checkers.histories.models import TRANSACTIONS, Initial, model_named
 from autograder.checkers.histories.operations import Recording, read_recording
+from autograder.checkers.histories.parsing import parse_entries
 from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.steps import TXN
 from autograder.checkers.histories.transactions import adapt_transactions, check_transactions
@@ -83,7 +84,7 @@ def decide(
     if isinstance(initial, Initial):
         state = initial.parse(recording.notation)
     else:
-        state = UNSET if initial is None else initial
+        state = msgspec.UNSET if initial is None else initial
     adapted, model = adapt(recording, name, blank, state)
 
     def check_operations(operations: list[Operation]) -> Judged:
@@ -115,7 +116,10 @@ def _decide(
     )
     narrow = check_operations([operation for operation, _ in late])
     if narrow.finding.verdict is Verdict.PASS:
-        return replace(narrow, recording=replace(recording, records=[record for _, record in late]))
+        return replace(
+            narrow,
+            recording=msgspec.structs.replace(recording, records=[record for _, record in late]),
+        )
     sentence = (
         "the history has no invoke events, and it is valid only if some operations overlapped: "
         "record the invocations too"
@@ -139,7 +143,7 @@ def _blaming_input(
             try:
                 model.apply(model.initial, operation)
             except Exception as own:
-                raise record.start.error(
+                raise record.start.bad(
                     f"a {model.name} cannot execute {operation}: {type(own).__name__}: {own}"
                 ) from None
         raise BadHistory(

@@ -24,8 +24,9 @@ from autograder.checkers import (
 )
 from autograder.checkers.explanations import describe_outcome
 from autograder.checkers.histories import edn
-from autograder.checkers.histories.entries import BadHistory, json_object
+from autograder.checkers.histories.entries import BadHistory
 from autograder.checkers.histories.multi_register import MultiRegister
+from autograder.checkers.histories.parsing import json_object
 from autograder.checkers.histories.values import Notation
 from autograder.checkers.model import ANY, Outcome
 from autograder.checkers.transactions import LEVELS, SYNONYMS, WEAKER

@@ -70,16 +70,14 @@ def _check_write(
     entry, (verb, key, value) = record.start, step
     hint = "" if lists else "; --model multi-register accepts values that repeat"
     if lists and verb == "w":
-        raise entry.error(
-            "this transaction writes a register, but the history also appends to lists"
-        )
+        raise entry.bad("this transaction writes a register, but the history also appends to lists")
     if other is not None:
-        raise entry.error(
+        raise entry.bad(
             f"{entry.show(value)} is written to the key {entry.show(key)} here and in "
             f"{other.start.where}, but consistency models need unique writes{hint}"
         )
     if value is None and not lists:
-        raise entry.error(f"a write of {entry.show(None)} repeats the initial value{hint}")
+        raise entry.bad(f"a write of {entry.show(None)} repeats the initial value{hint}")
 
 
 def check_transactions(

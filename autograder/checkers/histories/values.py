@@ -18,6 +18,7 @@ from autograder.checkers.histories import edn
 from autograder.checkers.histories.edn import Atom
 
 SEQUENCE = (list, tuple)
+EXACT = frozenset({type(None), int, str, Atom})  # the types that `exact` leaves unchanged
 
 
 class Notation(enum.Enum):
@@ -47,7 +48,7 @@ def exact(value: Any, notation: Notation, depth: int = 0) -> Any:
     value becomes an `Atom` of its canonical text.
     """
     kind = type(value)
-    if value is None or kind is int or kind is str or kind is Atom:
+    if kind in EXACT:
         return value
     if isinstance(value, list | tuple):
         _check_depth(depth)

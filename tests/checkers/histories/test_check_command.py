@@ -12,7 +12,7 @@ import pytest
 from syrupy.assertion import SnapshotAssertion
 
 from autograder.checkers import Operation
-from autograder.checkers.histories.entries import parse_entries
+from autograder.checkers.histories.parsing import parse_entries
 from autograder.cli.gossip_files import history_txt_lines
 from labs.node import KeyDoesNotExist, PreconditionFailed
 from tests.checkers import large

@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 
-from autograder.checkers.histories import entries
+from autograder.checkers.histories import parsing
 from autograder.checkers.histories.entries import BadHistory
 from autograder.checkers.histories.judge import judge
 from autograder.checkers.histories.models import MODELS
@@ -301,16 +301,16 @@ def test_unusable_input_is_rejected(tmp_path: Path, name: str) -> None:
 
 
 def test_the_size_limit_applies_after_decompression(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(entries, "MAX_HISTORY_BYTES", 1_000)
+    monkeypatch.setattr(parsing, "MAX_HISTORY_BYTES", 1_000)
     with pytest.raises(BadHistory, match="larger than the limit"):
-        entries.parse_entries(gzip.compress(b" " * 2_000))
+        parsing.parse_entries(gzip.compress(b" " * 2_000))
 
 
 def test_a_long_edn_string_takes_little_memory() -> None:
     data = ('{:value "' + "x\\n" * 300_000 + '"}').encode()
     tracemalloc.start()
     try:
-        entries.parse_entries(data)
+        parsing.parse_entries(data)
         assert tracemalloc.get_traced_memory()[1] < 5 * len(data)
     finally:
         tracemalloc.stop()
