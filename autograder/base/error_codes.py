@@ -21,13 +21,19 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from autograder.base.catalog import LABS, SUITES, Lab
-from labs.node.errors import RPCError
+
+if TYPE_CHECKING:
+    from labs.node.errors import RPCError
 
 # The codes that checks and fakes use. They are not read from `labs/`, so that an edited or missing file
 # cannot change a verdict. `tests/base/test_error_codes.py` compares them with the declarations.
+TIMEOUT, ABORTED, KEY_DOES_NOT_EXIST, PRECONDITION_FAILED = 0, 14, 20, 22
+DEFINITE = frozenset(
+    {1, 10, 11, 12, 14, 20, 21, 22, 30}
+)  # the errors after which nothing has changed
 MAYBE = 1001
 """The error code of a put whose retry was rejected, so that an earlier attempt may have been applied."""
 OLD_REQUEST, DEPOSED, WRONG_GROUP = 1002, 1004, 1005
@@ -66,17 +72,17 @@ class ErrorTable:
             seen: set[str | Path] = set()
             errors = [error for each in self._sources for error in _errors_of(each, seen)]
             self._declared = {error.code: error for error in reversed(errors)}
-        return None if code in RPCError.by_code else self._declared.get(code)
+        return None if _built_in(code) else self._declared.get(code)
 
     def name(self, code: int) -> str:
         """Return the name of an error's class, or "unknown error N"."""
-        if built_in := RPCError.by_code.get(code):
+        if built_in := _built_in(code):
             return built_in.__name__
         return error.name if (error := self.declared(code)) else f"unknown error {code}"
 
     def has_no_effect(self, code: int) -> bool:
         """Return whether an error states that its request changed nothing."""
-        if built_in := RPCError.by_code.get(code):
+        if built_in := _built_in(code):
             return built_in.definite
         return (error := self.declared(code)) is not None and error.no_effect
 
@@ -88,6 +94,12 @@ class ErrorTable:
             yield
         finally:
             _in_use.reset(token)
+
+
+def _built_in(code: int) -> type[RPCError] | None:
+    from labs.node.errors import RPCError  # slow to import, because the library needs asyncio
+
+    return RPCError.by_code.get(code)
 
 
 _in_use: ContextVar[ErrorTable] = ContextVar("error_table")

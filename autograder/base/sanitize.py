@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import html
 import re
 
 import msgspec
@@ -38,6 +37,8 @@ def line(text: str, limit: int) -> str:
 
 def escaped(text: str) -> str:
     """Escape text for an HTML or XML element or a quoted attribute."""
+    import html  # slow to import, and most commands write no page
+
     return html.escape(text, quote=True)
 
 

@@ -22,6 +22,8 @@ Example:
     'FAIL'
 """
 
+from typing import TYPE_CHECKING
+
 from autograder.base.error_codes import MAYBE
 from autograder.base.verdict import Verdict
 from autograder.checkers.check import check
@@ -34,7 +36,9 @@ from autograder.checkers.models.key_value import KeyValue
 from autograder.checkers.models.lock import Lock
 from autograder.checkers.models.registers import CasRegister, Register
 from autograder.checkers.models.versioned_store import VersionedStore
-from autograder.checkers.transactions import judge_transactions
+
+if TYPE_CHECKING:
+    from autograder.checkers.transactions.judge import judge_transactions
 
 __all__ = [
     "MAYBE",
@@ -58,3 +62,13 @@ __all__ = [
     "check",
     "judge_transactions",
 ]
+
+if not TYPE_CHECKING:
+
+    def __getattr__(name: str) -> object:
+        """Import the checker of transactions on first use, because it is half of this package."""
+        if name != "judge_transactions":
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        from autograder.checkers.transactions.judge import judge_transactions
+
+        return judge_transactions

@@ -6,15 +6,18 @@ optional call, because it may never have taken effect.
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import Any
 
+from msgspec import Struct
+from msgspec.structs import replace
+
+from autograder.base.error_codes import DEFINITE
 from autograder.checkers.history import Operation
 from autograder.checkers.model import ANY, REFUSED, Model, Refused
 from autograder.checkers.timeline import FOREVER, Subhistory, Timeline
-from labs.node.errors import RPCError
 
 
-class Call(NamedTuple):
+class Call(Struct, frozen=True, gc=False):
     """An operation as the linearizability search sees it, with the times when it may take effect.
 
     Times are given as slots, the intervals between consecutive invocations (see `Timeline`).
@@ -42,7 +45,7 @@ class Call(NamedTuple):
 
 def is_definite(error: int) -> bool:
     """Return whether an error code guarantees that the operation did not and will not take effect."""
-    return error in RPCError.by_code and RPCError.by_code[error].definite
+    return error in DEFINITE
 
 
 def is_open(operation: Operation) -> bool:
@@ -60,7 +63,7 @@ def calls_of(part: Subhistory, model: Model) -> list[Call]:
     """Convert a subhistory to the `Call`s that the search must order, earliest invocation first."""
     operations, last, touching = part.timeline
     free = [
-        call._replace(first=-1, last=FOREVER, optional=True, again=part.again)
+        replace(call, first=-1, last=FOREVER, optional=True, again=part.again)
         for i in part.free
         for call in _operation_calls(operations[i], i, last[i], model)
         if not call.pure
@@ -88,10 +91,10 @@ def _with_program_order(calls: list[Call], line: Timeline) -> list[Call]:
     for call in calls:
         first, client = call.first, call.operation.client
         if call.last < FOREVER and first in touching:
-            call = call._replace(last=touching[first])
+            call = replace(call, last=touching[first])
         before = latest.get(client, -1)
         if before in touching and operations[before].returned == call.operation.invoked:
-            call = call._replace(after=before)
+            call = replace(call, after=before)
         if not call.optional:
             latest[client] = first
         ordered.append(call)

@@ -1,8 +1,12 @@
 """The linearizability checker.
 
 Linearizability is local, so `check` splits a history by key. For each subhistory it tries the
-model's fast path (`fast_paths/`) and falls back on the Wing-Gong-Lowe search (`search.py`). The
-searches take turns with growing budgets, so that one hard key cannot hide a violation on another.
+model's fast path (`fast_paths/`), looks for a stale read (`stale_reads.py`), and falls back on the
+Wing-Gong-Lowe search (`search.py`). The searches take turns with growing budgets, so that one hard key
+cannot hide a violation on another.
+
+A search proves a violation only after it has tried every order of the earlier operations. So if it gets
+no further in a whole turn, we also check the few operations at that point on their own.
 """
 
 from __future__ import annotations
@@ -18,15 +22,17 @@ from autograder.checkers.history import Operation
 from autograder.checkers.minimize import (
     DEFAULT_EFFORT,
     Evidence,
+    Minimizer,
     minimize_conflict,
-    minimize_search_failure,
 )
 from autograder.checkers.model import VARIADIC, Model
-from autograder.checkers.search import Search
+from autograder.checkers.search import Result, Search
+from autograder.checkers.stale_reads import find_stale_read
 from autograder.checkers.timeline import Subhistory, Timeline, timeline
 
 DEFAULT_BUDGET = 500_000  # the default budget of search states, shared by all subhistories
 _FIRST_ROUND_STATES = 1_000  # the states per subhistory in the first round
+_STATE_EFFORT = 10  # the operations that minimizing tries in the time of one search state
 _ROUND_GROWTH = 4  # the factor by which each round is larger than the previous one
 
 
@@ -63,7 +69,7 @@ def check(
     line = timeline(history)
     waiting: list[tuple[Subhistory, Search]] = []
     for part in split_by_key(line, model):
-        outcome = _try_fast_path(part, model)
+        outcome = _try_without_search(part, model, effort)
         if isinstance(outcome, Evidence):
             return _violation(outcome, line, model, 0)
         if outcome is not None:
@@ -72,15 +78,17 @@ def check(
     while waiting and visited < budget:
         undecided = []
         for part, search in waiting:
-            before = search.visited
+            before, reached = search.visited, search.reached
             result = search.go(min(share, budget - visited))
             visited += result.visited - before
+            if result.verdict is Verdict.PASS:
+                continue
+            minimizer = Minimizer(part, model, result, effort)
             if result.verdict is Verdict.FAIL:
-                return _violation(
-                    minimize_search_failure(part, model, result, effort), line, model, visited
-                )
-            if result.verdict is Verdict.UNKNOWN:
-                undecided.append((part, search))
+                return _violation(minimizer.minimize(), line, model, visited)
+            if result.reached == reached and (window := _refute(part, model, result)):
+                return _violation(minimizer.minimize(window), line, model, visited)
+            undecided.append((part, search))
         waiting, share = undecided, max(1, share * _ROUND_GROWTH)
     if waiting:
         return Finding(
@@ -101,12 +109,17 @@ def _violation(evidence: Evidence, line: Timeline, model: Model, visited: int) -
     )
 
 
-def _try_fast_path(part: Subhistory, model: Model) -> Evidence | Search | None:
-    """Try the model's fast path on a subhistory.
+def _refute(part: Subhistory, model: Model, stuck: Result) -> list[int] | None:
+    """Look for a counterexample where a search is stuck, for about as long as that search has run."""
+    return Minimizer(part, model, stuck, _STATE_EFFORT * stuck.visited).window()
+
+
+def _try_without_search(part: Subhistory, model: Model, effort: int) -> Evidence | Search | None:
+    """Try the model's fast path on a subhistory, and then the test for stale reads.
 
     Returns:
-        A counterexample, None if the subhistory is linearizable, or a new search if the fast path
-        cannot decide.
+        A counterexample, None if the subhistory is linearizable, or a new search if neither
+        can decide.
     """
     if model.decide is not None:
         try:
@@ -119,7 +132,11 @@ def _try_fast_path(part: Subhistory, model: Model) -> Evidence | Search | None:
             indexes = minimize_conflict(conflict)
             if not part.timeline.touching or ordered_without_ties(indexes, part.timeline):
                 return Evidence.at(indexes, part)
-    return Search(part, model)
+    search = Search(part, model)
+    if suspects := find_stale_read(search.calls, model):
+        failure = Result(Verdict.FAIL, len(part.fixed), suspects[0])
+        return Minimizer(part, model, failure, effort).minimize(suspects)
+    return search
 
 
 def ordered_without_ties(places: list[int], line: Timeline) -> bool:

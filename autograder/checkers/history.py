@@ -7,9 +7,8 @@ from typing import Any
 
 import msgspec
 
-from autograder.base.error_codes import error_name
+from autograder.base.error_codes import TIMEOUT, error_name
 from autograder.base.wording import format_call
-from labs.node.errors import CallTimeout
 
 
 class Operation(msgspec.Struct, frozen=True, gc=False):
@@ -44,7 +43,7 @@ def no_answer(operation: Operation, what: str) -> str:
     """Describe how a node failed to reply successfully to the request that `what` names."""
     if operation.error is None:
         return f"did not reply to {what}"
-    if operation.error == CallTimeout.code:
+    if operation.error == TIMEOUT:
         return f"did not reply to {what} in time"
     return f"replied to {what} with {error_name(operation.error)}"
 

@@ -17,6 +17,7 @@ from autograder.checkers.model import ANY, Model, State, TaggedHook
 from autograder.checkers.timeline import FOREVER
 
 _LOOKAHEAD_READS = 2  # the number of upcoming reads to examine
+_FEW_READS = 16  # with no more reads than this left, all of them can be examined
 
 
 class Lookahead:
@@ -30,19 +31,23 @@ class Lookahead:
         self._leads, self._anew = model.leads.function, model.anew
         self._calls, self._optional = certain, optional
         self._end = len(certain)
-        self._next = [self._end] * (self._end + 1)  # the first read at or after each call
-        for i in range(self._end - 1, -1, -1):
-            is_read = certain[i].operation.name in model.reads and certain[i].response is not ANY
-            self._next[i] = i if is_read else self._next[i + 1]
-        self._overwrites = [
-            i for i, call in enumerate(certain) if call.operation.name in model.anew
+        names = [call.operation.name for call in certain]
+        self._reads = [
+            i
+            for i, name in enumerate(names)
+            if name in model.reads and certain[i].response is not ANY
         ]
+        self._next: list[int] = []  # the first read at or after each call
+        for i in (*self._reads, self._end):
+            self._next += [i] * (i + 1 - len(self._next))
+        self._overwrites = [i for i, name in enumerate(names) if name in model.anew]
         self._optional_cache: dict[int, bool] = {}
         # Whether only reads depend on the state. A compare-and-set does, even without a response.
-        self._only_reads_observe = all(
-            (name := call.operation.name) in model.reads
-            or (name not in model.refusals and (call.response is ANY or name in model.anew))
-            for call in (*certain, *optional)
+        calls = (*certain, *optional)
+        updates = {call.operation.name for call in calls} - model.reads
+        answered = {call.operation.name for call in calls if call.response is not ANY}
+        self._only_reads_observe = not (
+            updates & model.refusals.keys() or (updates & answered) - model.anew.keys()
         )
 
     def is_dead_end(self, base: int, mask: int, state: State) -> bool:
@@ -74,6 +79,13 @@ class Lookahead:
                 return False
             i = self._next_unplaced(self._next[i + 1], base, mask)
         return end < FOREVER
+
+    def is_useless(self, base: int, state: State) -> bool:
+        """Return whether no remaining read can observe a state, so that no optional call need reach it."""
+        start = bisect_left(self._reads, base)
+        if not self._only_reads_observe or len(self._reads) - start > _FEW_READS:
+            return False
+        return not any(self._leads(state, self._calls[i].response) for i in self._reads[start:])
 
     def _next_unplaced(self, read: int, base: int, mask: int) -> int:
         """Return the first read at or after `read` that has not been linearized."""

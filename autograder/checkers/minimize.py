@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
@@ -59,39 +59,31 @@ def minimize_conflict(conflict: Conflict) -> list[int]:
     return shrink(conflict.suspects, conflict.holds)
 
 
-def minimize_search_failure(
-    part: Subhistory, model: Model, failure: Result, effort: int
-) -> Evidence:
-    """Minimize a subhistory for which the search found no linearization.
+class Minimizer:
+    """Minimization of a counterexample by repeated searches on subsets of its operations.
 
     In a large subhistory of idempotent operations, relaxed ones may also take effect repeatedly. This
     shrinks the search space, and it is sound because a violation under the weaker rule is also one
     under the stricter rule.
     """
-    minimizer = Minimizer(part, model, failure, effort)
-    places = minimizer.minimize()
-    return Evidence.at(places, part, fewest=not minimizer.exhausted)
 
+    def __init__(
+        self, part: Subhistory, model: Model, failure: Result, effort: int = DEFAULT_EFFORT
+    ) -> None:
+        self.part, self.model, self.failure, self.effort = part, model, failure, effort
+        self.tried = 0
+        self.exhausted = False  # whether effort or memory ran out before the result was minimal
 
-@dataclass
-class Minimizer:
-    """Minimization of a counterexample by repeated searches on subsets of its operations."""
+    def minimize(self, suspects: list[int] | None = None) -> Evidence:
+        """Return the smallest counterexample found within the effort, among `suspects` if given."""
+        places = shrink(suspects or self.window() or self.part.fixed, self._fails)
+        return Evidence.at(places, self.part, fewest=not self.exhausted)
 
-    part: Subhistory
-    model: Model
-    failure: Result
-    effort: int = DEFAULT_EFFORT
-    tried: int = 0
-    exhausted: bool = False  # whether effort or memory ran out before the result was minimal
-
-    def __post_init__(self) -> None:
+    @cached_property
+    def _kinds(self) -> int:
+        """The cost of one state, in which the search tries every distinct relaxed operation."""
         operations = self.part.timeline.operations
-        # The cost of one state, in which the search tries every distinct relaxed operation.
-        self._kinds = len({(operations[i].name, operations[i].args) for i in self.part.fixed})
-
-    def minimize(self) -> list[int]:
-        """Return the indexes of the smallest counterexample found within the effort."""
-        return shrink(self._window(), self._fails)
+        return len({(operations[i].name, operations[i].args) for i in self.part.fixed})
 
     def _fails(self, kept: list[int]) -> bool:
         if self.tried >= self.effort:
@@ -123,11 +115,10 @@ class Minimizer:
                     return False
         return True
 
-    def _window(self) -> list[int]:
+    def window(self) -> list[int] | None:
         """Return a run of operations around the search's dead end that is itself not linearizable.
 
-        The likeliest members of a counterexample come first. If no such run is found, return all
-        operations in order.
+        The likeliest members of a counterexample come first. Returns None if no such run is found.
         """
         fixed, width = self.part.fixed, _INITIAL_WINDOW
         end = bisect_left(fixed, self.failure.reached)
@@ -143,7 +134,7 @@ class Minimizer:
                 width *= 4
         except EffortExhausted:
             pass
-        return fixed
+        return None
 
     def _writes_of_reads(self, places: list[int]) -> list[int]:
         """Return the reads among `places`, and every write of a value that they returned.

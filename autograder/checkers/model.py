@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from autograder.base import error_codes
 from autograder.checkers.conflict import FastPath
 from autograder.checkers.history import Operation
-from labs.node.errors import Aborted, KeyDoesNotExist, PreconditionFailed
 
 
 class Refused(msgspec.Struct, frozen=True):
@@ -39,9 +39,9 @@ class Anything:
 
 ANY, REFUSED = Anything(), AnyRefusal()
 VARIADIC = -1  # in `Model.operations`: any number of arguments
-MISSING = Refused(KeyDoesNotExist.code)
-MISMATCH = Refused(PreconditionFailed.code)
-ABORTED = Aborted.code  # a definite failure that no model treats as a response
+MISSING = Refused(error_codes.KEY_DOES_NOT_EXIST)
+MISMATCH = Refused(error_codes.PRECONDITION_FAILED)
+ABORTED = error_codes.ABORTED  # a definite failure that no model treats as a response
 
 State = Hashable
 Outcome = tuple[State, Any]  # the new state and the response

@@ -43,12 +43,18 @@ class Search:
     """A resumable search for a linearization of one subhistory."""
 
     def __init__(self, part: Subhistory, model: Model) -> None:
-        self._space = SearchSpace(calls_of(part, model), model)
+        self.calls = calls_of(part, model)
+        self._space = SearchSpace(self.calls, model)
         self._stack: list[tuple[Node, Trail]] = [(Node(0, 0, 0, model.initial), None)]
         self._tried: set[Node] = set()
         self._spent: dict[tuple[int, int, State], tuple[int, ...]] = {}  # `Node.spent`, by the rest
         self._found: Trail = None
         self.visited = self._reached = 0
+
+    @property
+    def reached(self) -> int:
+        """The timeline index of the first operation that no attempt has got past."""
+        return self._space.place_of(self._reached)
 
     def go(self, budget: int) -> Result:
         """Continue the search for at most `budget` more states."""
@@ -62,7 +68,8 @@ class Search:
             visited += 1
             start, before = stack.pop()
             node, frontier = space.settle(start)
-            reached = max(reached, node.base)
+            if node.base > reached:
+                reached = node.base
             trail = (start, before)
             if node.base == space.end:
                 verdict, self._found = Verdict.PASS, trail
@@ -83,18 +90,19 @@ class Search:
                     for each in successors
                     if each.mask != node.mask or not self._is_dominated(each)
                 ]
-            stack += [(successor, trail) for successor in successors]
+            for successor in successors:
+                stack.append((successor, trail))
         self.visited, self._reached = visited, reached
-        return Result(verdict, visited, space.place_of(reached))
+        return Result(verdict, visited, self.reached)
 
     def _is_dominated(self, node: Node) -> bool:
         """Record a node, unless an earlier one is equal except that it spent a subset of its calls."""
-        base, mask, spent, state = node
-        earlier = self._spent.get((base, mask, state), ())
+        key, spent = (node.base, node.mask, node.state), node.spent
+        earlier = self._spent.get(key, ())
         for other in earlier:
             if other & spent == other:
                 return True
-        self._spent[base, mask, state] = (spent, *earlier[: _COMPARED_NODES - 1])
+        self._spent[key] = (spent, *earlier[: _COMPARED_NODES - 1])
         return False
 
     def state_bytes(self) -> int:

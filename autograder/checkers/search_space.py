@@ -13,8 +13,10 @@ These optimizations keep it small:
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import accumulate
-from typing import Any, NamedTuple
+from itertools import accumulate, count
+from typing import Any
+
+from msgspec import Struct
 
 from autograder.checkers.calls import Call, is_open
 from autograder.checkers.history import Operation
@@ -25,7 +27,7 @@ from autograder.checkers.timeline import FOREVER
 _UNOBSERVABLE = object()  # replaces a state that no read can observe
 
 
-class Node(NamedTuple):
+class Node(Struct, frozen=True, gc=False):
     """A search state.
 
     Attributes:
@@ -41,7 +43,7 @@ class Node(NamedTuple):
     state: State
 
 
-class Frontier(NamedTuple):
+class Frontier(Struct, gc=False):
     """The required calls that may come next at a node.
 
     Attributes:
@@ -64,8 +66,10 @@ class SearchSpace:
         self._first = [call.first for call in required]
         self._last = [call.last for call in required]
         self._pure = [call.pure for call in required]
-        self._places = {call.first: i for i, call in enumerate(required)}
-        self._after = [self._places.get(call.after, -1) for call in required]
+        self._places = dict(zip(self._first, count()))
+        self._after = [
+            -1 if call.after < 0 else self._places.get(call.after, -1) for call in required
+        ]
         self._awaited = {self._places[call.after] for call in calls if call.after >= 0}
         self._model = model
         self._apply = model.apply
@@ -97,7 +101,7 @@ class SearchSpace:
 
         Such calls, reads for example, never need backtracking. An unchanged node is returned itself.
         """
-        base, mask, spent, state = node
+        base, mask, spent, state = node.base, node.mask, node.spent, node.state
         first, last, pure, calls, apply, after = (
             self._first,
             self._last,
@@ -137,7 +141,7 @@ class SearchSpace:
         unobservable = self._ahead is not None and self._ahead.is_unobservable(
             node.base, node.mask, node.state
         )
-        return node._replace(state=_UNOBSERVABLE) if unobservable else node
+        return Node(node.base, node.mask, node.spent, _UNOBSERVABLE) if unobservable else node
 
     def successors(self, node: Node, frontier: Frontier) -> list[Node]:
         """Return the successors of a node, with the most promising one last."""
@@ -167,7 +171,7 @@ class SearchSpace:
         return sorted(first.values(), key=self._last.__getitem__)
 
     def _required_successors(self, node: Node, choices: list[int]) -> list[Node]:
-        base, mask, spent, state = node
+        base, mask, spent, state = node.base, node.mask, node.spent, node.state
         nodes = []
         for i in reversed(choices):
             call = self._calls[i]
@@ -184,7 +188,7 @@ class SearchSpace:
         return i if i in self._awaited else _equivalence_key(self._calls[i], self._model)
 
     def _optional_successors(self, node: Node, horizon: int) -> Iterator[Node]:
-        base, mask, spent, state = node
+        base, mask, spent, state = node.base, node.mask, node.spent, node.state
         for start, equal in self._classes:
             taken = (spent >> start & (1 << len(equal)) - 1).bit_count()
             if taken == len(equal) or equal[taken].first > horizon:
@@ -193,7 +197,9 @@ class SearchSpace:
             if call.after >= 0 and not self._is_placed(call.after, node):
                 continue
             outcome = self._apply(state, call.operation)
-            if outcome is not None and outcome[1] == call.response and outcome[0] != state:
+            if outcome is None or not (outcome[1] == call.response and outcome[0] != state):
+                continue
+            if self._ahead is None or not self._ahead.is_useless(base, outcome[0]):
                 again = call.again
                 yield Node(base, mask, spent if again else spent | 1 << start + taken, outcome[0])
 

@@ -142,7 +142,7 @@ def check_command(history: tuple[Path, ...], **given: Any) -> None:
     The verdict is printed as RIGHT (the history is valid under the model), WRONG (it is invalid) or
     UNDECIDED (neither could be established). For snapshot isolation and stronger models, a history is
     valid if an execution that explains it was found. For weaker consistency models, valid only means that
-    no anomaly was found.
+    no anomaly was found. Of several wrong histories, only the first is explained, except in JSON.
 
     Exit codes: 0 if all histories are valid, 1 if any is invalid, and otherwise 2 (undecided or an
     unusable file). After an internal error, the exit code is 2, unless only minimizing failed.
@@ -161,10 +161,11 @@ def _same_file(one: Any, other: Path) -> bool:
 
 
 def _check_all(files: tuple[Path, ...], options: Options) -> int:
-    results, crashed = [], False
+    results, crashed, wrong = [], False, 0
     for file in files:
         try:
-            result = _check_one(file, options, alone=len(files) == 1)
+            result = _check_one(file, options, alone=len(files) == 1, follows_wrong=wrong > 0)
+            wrong += result["verdict"] == "wrong"
         except (Exception, SystemExit) as error:  # the other files are still checked
             known = isinstance(error, BadHistory)
             crashed = crashed or not known
@@ -180,14 +181,19 @@ def _check_all(files: tuple[Path, ...], options: Options) -> int:
         return CODES[worst]
     if options.json_file is not None:
         options.json_file.write_text(json.dumps(report, indent=2) + "\n", encoding="utf-8")
+    if wrong > 1:
+        exits.emit("Only the first wrong history is explained. To see another, check it alone.")
     if len(files) > 1:
         counts = (f"{verdicts.count(each)} {each}" for each in CODES if each in verdicts)
         exits.emit(f"{len(files)} histories: {', '.join(counts)}")
     return CODES[worst]
 
 
-def _check_one(file: Path, options: Options, alone: bool) -> dict[str, Any]:
-    """Check one file. The verdict is printed before any optional search starts."""
+def _check_one(file: Path, options: Options, alone: bool, follows_wrong: bool) -> dict[str, Any]:
+    """Check one file. The verdict is printed before any optional search starts.
+
+    Only the first wrong history's counterexample is printed, so only JSON needs the others.
+    """
     prints = options.json_file != STDIO
     judged = decide(
         _read(file),
@@ -200,8 +206,11 @@ def _check_one(file: Path, options: Options, alone: bool) -> dict[str, Any]:
         exits.emit(
             ("" if alone else line(f"{file}: ", MAX_EVIDENCE)) + check_output.verdict_line(judged)
         )
-    judged = _explain(judged, options, preview=alone and prints)
-    if prints and (details := "\n".join(check_output.detail_lines(judged, options.order))):
+    is_listed = follows_wrong and judged.finding.verdict is Verdict.FAIL
+    if not is_listed or options.json_file is not None:
+        judged = _explain(judged, options, preview=alone and prints)
+    lines = () if is_listed or not prints else check_output.detail_lines(judged, options.order)
+    if details := "\n".join(lines):
         exits.emit(wrap(details, label="" if alone else "  "))
     if options.html is not None:
         options.html.write_text(

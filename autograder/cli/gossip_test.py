@@ -17,7 +17,7 @@ from click.core import ParameterSource
 from rich.console import Console
 
 from autograder.base.text_files import NotText, decode_text
-from autograder.checkers.transactions import LEVELS
+from autograder.checkers.transactions.levels import LEVELS
 from autograder.cli import exits
 from autograder.cli.gossip_files import as_json, draw_failure, output_directory, write_files
 from autograder.cli.gossip_output import headline, print_result

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import importlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import Any
 
 import click
@@ -31,25 +31,30 @@ class LazyGroup(click.Group):
 
 
 class SectionedGroup(LazyGroup):
-    """A `LazyGroup` whose help lists the subcommands under headings.
+    """A `LazyGroup` whose help lists the subcommands under headings, without importing them.
 
-    `sections` maps each heading to the names of its subcommands, in order.
+    `sections` maps each heading to its subcommands, in order. A subcommand has its location within
+    `autograder.cli`, and its summary.
     """
 
     def __init__(
-        self, *arguments: Any, sections: Mapping[str, Iterable[str]], **settings: Any
+        self,
+        *arguments: Any,
+        sections: Mapping[str, Mapping[str, tuple[str, str]]],
+        **settings: Any,
     ) -> None:
-        super().__init__(*arguments, **settings)
+        targets = {
+            name: f"autograder.cli.{location}"
+            for commands in sections.values()
+            for name, (location, _) in commands.items()
+        }
+        super().__init__(*arguments, targets=targets, **settings)
         self._sections = sections
 
     def format_commands(self, context: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(map(len, self._targets))  # aligns the summaries of all sections
-        for heading, names in self._sections.items():
-            # The formatter wraps long summaries, so they need not be truncated.
-            rows = [
-                (name.ljust(width), command.get_short_help_str(limit=200))
-                for name in names
-                if (command := self.get_command(context, name))
-            ]
+        for heading, commands in self._sections.items():
             with formatter.section(heading):
-                formatter.write_dl(rows)
+                formatter.write_dl(
+                    [(name.ljust(width), summary) for name, (_, summary) in commands.items()]
+                )

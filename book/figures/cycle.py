@@ -13,7 +13,7 @@ from typing import Any
 
 from autograder.checkers import Operation
 from autograder.checkers.finding import Dependency, Finding
-from autograder.checkers.transactions import judge_transactions
+from autograder.checkers.transactions.judge import judge_transactions
 from autograder.checkers.transactions.transaction import READ
 from autograder.report.render.cycle import CSS, MAX_TRANSACTIONS, cycle_figure, describe_cycle
 from book.figures.drawing import Canvas, Tone

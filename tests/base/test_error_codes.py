@@ -15,6 +15,7 @@ from autograder.report.diagram_files import failure_scene
 from autograder.report.events.timeline import build_events
 from autograder.suites.support.operations.requests import invoke
 from autograder.testing import Cluster
+from labs.node import RPCError
 from tests.helpers import run_on, write_root
 
 CLERK = """
@@ -29,6 +30,10 @@ class Clerk:
 @pytest.mark.parametrize(
     ("lab", "name", "code"),
     [
+        ("kv", "CallTimeout", error_codes.TIMEOUT),
+        ("kv", "Aborted", error_codes.ABORTED),
+        ("kv", "KeyDoesNotExist", error_codes.KEY_DOES_NOT_EXIST),
+        ("kv", "PreconditionFailed", error_codes.PRECONDITION_FAILED),
         ("kv", "Maybe", error_codes.MAYBE),
         ("exactly_once", "OldRequest", error_codes.OLD_REQUEST),
         ("storage", "StorageFailed", error_codes.STORAGE_FAILED),
@@ -39,6 +44,12 @@ class Clerk:
 )
 def test_the_graders_codes_are_the_declared_ones(lab: str, name: str, code: int) -> None:
     assert ErrorTable(lab).name(code) == name
+
+
+def test_the_graders_definite_codes_are_the_librarys() -> None:
+    assert {
+        code for code, error in RPCError.by_code.items() if error.definite
+    } == error_codes.DEFINITE
 
 
 @pytest.mark.parametrize("lab", BUILT_IN)

@@ -8,7 +8,7 @@ from statistics import median
 
 from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
-from autograder.checkers.transactions import judge_transactions
+from autograder.checkers.transactions.judge import judge_transactions
 from tests.bench.results import Row, at_most
 from tests.checkers.transactions.histories import serial, with_stale_reads
 

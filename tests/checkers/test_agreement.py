@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import sys
 from collections import Counter
 from random import Random
 from typing import Any
@@ -12,10 +13,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from autograder.base.verdict import Verdict
-from autograder.checkers import KeyValue, Model, Operation, VersionedStore, check
-from autograder.checkers.calls import is_open
+from autograder.checkers import KeyValue, Model, Operation, VersionedStore, check, minimize
+from autograder.checkers.calls import calls_of, is_open
 from autograder.checkers.check import split_by_key
+from autograder.checkers.minimize import search_relaxed
 from autograder.checkers.search import Search, search
+from autograder.checkers.stale_reads import find_stale_read
 from autograder.checkers.timeline import timeline
 from tests.checkers.agreement import DECIDED, SEARCH_BUDGET, Agreement, compare, compare_part, show
 from tests.checkers.brute_force import fits, is_linearizable
@@ -86,6 +89,39 @@ def test_skipping_nodes_changes_no_verdict_with_many_unknown_outcomes(
     for (model, ops), verdict in zip(cases, found, strict=True):
         assert verdict is by_search(ops, dataclasses.replace(model, leads=None)), show(ops)
     assert {*found} == {Verdict.PASS, Verdict.FAIL}
+
+
+@pytest.mark.slow_variations
+@pytest.mark.parametrize("name", [name for name, (model, _) in REQUESTS.items() if model.anew])
+def test_a_stale_read_is_a_counterexample(name: str) -> None:
+    found = 0
+    for at in range(2_000):
+        model, ops = history(Random(f"stale {name} {at}"), name, Shape(7, 3, unanswered=0.2))
+        plain = dataclasses.replace(model, leads=None, noticed=None)
+        for part in split_by_key(timeline(ops), model):
+            if suspects := find_stale_read(calls_of(part, model), model):
+                found += 1
+                result = search_relaxed(part, plain, suspects, SEARCH_BUDGET)
+                assert result.verdict is Verdict.FAIL, show(ops)
+    assert found > 10
+
+
+@pytest.mark.slow_variations
+@pytest.mark.parametrize("name", REQUESTS)
+def test_a_search_that_seems_stuck_keeps_its_verdict(name: str, monkeypatch) -> None:
+    """With turns of one state and windows of two operations, tiny searches often seem stuck."""
+    module = sys.modules["autograder.checkers.check"]
+    for constant, value in {
+        "_FIRST_ROUND_STATES": 1,
+        "_ROUND_GROWTH": 1,
+        "_STATE_EFFORT": 999,
+    }.items():
+        monkeypatch.setattr(module, constant, value)
+    monkeypatch.setattr(minimize, "_INITIAL_WINDOW", 1)
+    for at in range(400):
+        model, ops = history(Random(f"stuck {name} {at}"), name, TINY)
+        found = check(ops, dataclasses.replace(model, decide=None, leads=None))
+        assert (found.verdict is Verdict.PASS) is is_linearizable(ops, model), show(ops)
 
 
 @pytest.mark.slow_variations

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import sys
 import tracemalloc
 from typing import Any
 
@@ -225,7 +226,10 @@ def test_lookahead_orders_appends_without_results() -> None:
     )
 
 
-def test_zero_effort_skips_minimization() -> None:
+def test_zero_effort_skips_minimization(monkeypatch) -> None:
+    monkeypatch.setattr(
+        sys.modules["autograder.checkers.check"], "find_stale_read", lambda *_: None
+    )
     ops = large.stale(large.silent(400, 5), "get")
     verdict, whole = check(ops, SILENT, effort=0), check(ops, SILENT)
     assert (verdict.verdict, verdict.fewest) == (Verdict.FAIL, False)

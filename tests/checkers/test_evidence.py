@@ -104,7 +104,7 @@ def test_counterexample_from_the_search_is_small() -> None:
     ops = [op("a", "write", n % 40, at=(n, n + 0.5)) for n in range(0, 2_000, 2)]
     ops += [op("b", "read", at=(n + 1, n + 1.5), gives=n % 40) for n in range(0, 1_990, 2)]
     stale = op("b", "read", at=(1_995, 1_996), gives=None)
-    found = check([*ops, stale], Register)
+    found = check([*ops, stale], dataclasses.replace(Register, leads=None))
     assert found.verdict is Verdict.FAIL
     assert found.states > 0
     assert found.evidence[-1] is stale
@@ -118,7 +118,7 @@ def test_minimization_respects_the_effort(effort: int) -> None:
     ops += [op("b", "read", at=(400 + n, 400.5 + n), gives=n % 2) for n in range(9)]
     (part,) = split_by_key(timeline(ops), Register)
     minimizer = Minimizer(part, Register, search(part, Register, ENOUGH), effort)
-    places = minimizer.minimize()
+    places = places_of(minimizer.minimize(), part)
     assert search_relaxed(part, Register, places, ENOUGH).verdict is Verdict.FAIL
     assert minimizer.tried < effort + ENOUGH // 10
 
@@ -138,9 +138,14 @@ def test_minimization_respects_the_effort_with_many_relaxed_operations() -> None
     (part,) = split_by_key(timeline(ops), model)
     failure = search(part, model, ENOUGH)
     tried = 0
-    places = Minimizer(part, model, failure, effort).minimize()
+    places = places_of(Minimizer(part, model, failure, effort).minimize(), part)
     assert effort // 10 < tried < 3 * effort
     assert search_relaxed(part, Set, places, ENOUGH).verdict is Verdict.FAIL
+
+
+def places_of(evidence, part) -> list[int]:
+    kept = set(map(id, evidence.operations))
+    return [i for i in part.fixed if id(part.timeline.operations[i]) in kept]
 
 
 def test_shrink_needs_few_probes() -> None:

@@ -20,7 +20,7 @@ from autograder.__main__ import autograder
 from autograder.base.catalog import REPOSITORY
 from autograder.checkers import Operation
 from autograder.checkers.histories import edn
-from autograder.checkers.transactions import LEVELS, SYNONYMS
+from autograder.checkers.transactions.levels import LEVELS, SYNONYMS
 from autograder.cli.gossip_files import as_edn, history_txt_lines, with_edn_keys
 from autograder.cli.gossip_output import summarize_faults
 from autograder.maelstrom.nemesis import FAULTS

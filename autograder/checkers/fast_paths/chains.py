@@ -28,6 +28,8 @@ from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterator
 from typing import NamedTuple
 
+from msgspec import Struct
+
 from autograder.checkers.calls import is_open
 from autograder.checkers.conflict import Conflict, DoesNotApply
 from autograder.checkers.fast_paths.zones import Zone, are_unorderable, find_unorderable
@@ -42,7 +44,7 @@ class Nothing:
 NOTHING = Nothing()
 
 
-class Effect(NamedTuple):
+class Effect(Struct, frozen=True, gc=False):
     """The state that an operation observed (`found`) and the state that it wrote (`left`).
 
     An append with an unknown outcome has neither, and gives its suffix in `adds` instead.
@@ -119,7 +121,7 @@ class _Chains:
             effect = effect_of(operation)
             if effect is None:
                 return Conflict([i])
-            found, left, _ = effect
+            found, left = effect.found, effect.left
             if is_open(operation):
                 self._pending.add(i, effect)
                 continue

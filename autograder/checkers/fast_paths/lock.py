@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
 from itertools import chain
+
+from msgspec import Struct, field
 
 from autograder.checkers.calls import is_open
 from autograder.checkers.conflict import Conflict, DoesNotApply, require_initial_state
@@ -13,8 +14,7 @@ from autograder.checkers.model import State
 from autograder.checkers.timeline import FOREVER, Subhistory
 
 
-@dataclass
-class _Hold:
+class _Hold(Struct):
     """The interval in which a client holds the lock. Without a release, it never ends.
 
     Several releases may have an unknown outcome, and any one of them can end the interval.

@@ -18,8 +18,9 @@ state can end.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
 from typing import Any, NamedTuple
+
+from msgspec import Struct, field
 
 from autograder.checkers.conflict import Conflict
 from autograder.checkers.fast_paths.transition_times import TransitionTimes
@@ -41,8 +42,7 @@ class Observation(NamedTuple):
     value: Any
 
 
-@dataclass
-class StateConstraints:
+class StateConstraints(Struct):
     """The known facts about each numbered state: its value, and which update ended it and when.
 
     Attributes:

@@ -9,16 +9,16 @@ exact. The values form at most one more interval than there are such operations 
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
 from itertools import pairwise
+
+from msgspec import Struct, field
 
 from autograder.checkers.timeline import FOREVER
 
 Spans = list[tuple[int, int]]  # intervals of slots, sorted by both endpoints
 
 
-@dataclass
-class TransitionTimes:
+class TransitionTimes(Struct):
     """Lower and upper bounds on the time T(i) at which each state i changes to state i + 1.
 
     Each bound is stored as the operation that imposes it, and only the tightest one is kept.

@@ -28,12 +28,13 @@ TOKEN = re.compile(
     | (?P<character>\\(?:\w+|.)) | (?P<other>.))""",
     re.VERBOSE | re.DOTALL,
 )
-REGEX_END = re.compile(r'\\.|(")', re.DOTALL)
-INTEGER = re.compile(r"[+-]?[0-9]+N?")
-HEXADECIMAL = re.compile(r"[+-]?0[xX][0-9a-fA-F]+N?")
-FLOAT = re.compile(r"[+-]?[0-9]+(?:\.[0-9]*)?(?:[eE][+-]?[0-9]+)?M?")
-RATIO = re.compile(r"([+-]?[0-9]+)/([0-9]*[1-9][0-9]*)")
-NAME = re.compile(r"[A-Za-z*+!_?<>=.-][\w*+!?<>=./-]*")
+# These are compiled on use, because most files need few of them.
+REGEX_END = r'(?s)\\.|(")'
+INTEGER = r"[+-]?[0-9]+N?"
+HEXADECIMAL = r"[+-]?0[xX][0-9a-fA-F]+N?"
+FLOAT = r"[+-]?[0-9]+(?:\.[0-9]*)?(?:[eE][+-]?[0-9]+)?M?"
+RATIO = r"([+-]?[0-9]+)/([0-9]*[1-9][0-9]*)"
+NAME = r"[A-Za-z*+!_?<>=.-][\w*+!?<>=./-]*"
 CONSTANTS = {"nil": None, "true": True, "false": False}
 SPECIAL_FLOATS = {"##Inf": math.inf, "##-Inf": -math.inf, "##NaN": math.nan}
 CHARACTERS = {
@@ -240,7 +241,8 @@ class Reader:
         return str(string)
 
     def _regex(self) -> Atom:
-        end = next((each for each in REGEX_END.finditer(self._text, self._at) if each[1]), None)
+        marks = re.compile(REGEX_END).finditer(self._text, self._at)
+        end = next((each for each in marks if each[1]), None)
         if end is None:
             raise self.bad("a regular expression is never closed")
         pattern, self._at = self._text[self._at : end.start()], end.end()
@@ -255,6 +257,8 @@ class Reader:
         return Atom(f"\\{character}" if visible else f"\\u{ord(character):04x}", character)
 
     def _word(self, word: str) -> Any:
+        if word.isdigit() and word.isascii() and len(word) <= MAX_DIGITS:
+            return int(word)
         if word.lstrip("+-")[:1].isdigit():
             if len(word) > MAX_DIGITS:
                 raise self.bad(f"a number has more than {MAX_DIGITS:,} digits")
@@ -272,16 +276,16 @@ class Reader:
 
 
 def _number(word: str) -> Any:
-    if INTEGER.fullmatch(word):
+    if re.fullmatch(INTEGER, word):
         return int(word.removesuffix("N"))
-    if HEXADECIMAL.fullmatch(word):
+    if re.fullmatch(HEXADECIMAL, word):
         return int(word.removesuffix("N"), 16)
-    if FLOAT.fullmatch(word):
+    if re.fullmatch(FLOAT, word):
         if not word.endswith("M"):
             return float(word)
         exact = decimal.Decimal(word[:-1]).normalize(decimal.Context(prec=len(word)))
         return Atom(f"{exact or 0}M", float(exact))
-    if ratio := RATIO.fullmatch(word):
+    if ratio := re.fullmatch(RATIO, word):
         divisor = math.gcd(int(ratio[1]), int(ratio[2]))
         top, bottom = int(ratio[1]) // divisor, int(ratio[2]) // divisor
         return top if bottom == 1 else Atom(f"{top}/{bottom}", top / bottom)
@@ -290,7 +294,7 @@ def _number(word: str) -> Any:
 
 def _qualified(key: Any, namespace: str) -> Any:
     """Apply the namespace of `#:namespace{...}` to one key. The namespace `_` means none."""
-    if not isinstance(key, Atom) or not NAME.fullmatch(key.text.removeprefix(":")):
+    if not isinstance(key, Atom) or not re.fullmatch(NAME, key.text.removeprefix(":")):
         return key
     name = key.source.removeprefix("_/") if "/" in key.source else f"{namespace}/{key.source}"
     return Atom(f":{name}" if key.text.startswith(":") else name, name)
@@ -313,4 +317,4 @@ def write(value: Any, indent: int = 0) -> str:
 
 def name_of(name: Any) -> str:
     """Serialize a map key, as a keyword if possible."""
-    return f":{name}" if isinstance(name, str) and NAME.fullmatch(name) else write(name)
+    return f":{name}" if isinstance(name, str) and re.fullmatch(NAME, name) else write(name)

@@ -18,8 +18,7 @@ from autograder.checkers.minimize import DEFAULT_EFFORT
 from autograder.checkers.models import cas_store, registers
 from autograder.checkers.search import Search
 from autograder.checkers.timeline import Subhistory, timeline
-from autograder.checkers.transactions import LEVELS
-from autograder.checkers.transactions.execution_search import find_witness
+from autograder.checkers.transactions.levels import LEVELS
 
 # The states of a register are small, so many more of them are affordable.
 REGISTER_EFFORT = 20 * DEFAULT_EFFORT
@@ -43,7 +42,8 @@ def with_evidence(judged: Judged, budget: int, effort: int | None = None) -> Jud
         operations = [each for each in operations if each.args[0] == key]
     if effort is None:
         effort = REGISTER_EFFORT if model.apply in REGISTERS else DEFAULT_EFFORT
-    first = None if finding.fewest else first_wrong(operations, model, budget)
+    is_large = not finding.fewest and len(finding.evidence) > MAX_EVIDENCE
+    first = first_wrong(operations, model, budget) if is_large else None
     if first is not None:  # later operations would only make the evidence larger and slower to find
         operations = [each for each in operations if each.invoked <= (first.returned or 0)]
     if not finding.fewest and effort:
@@ -51,6 +51,8 @@ def with_evidence(judged: Judged, budget: int, effort: int | None = None) -> Jud
         finding = smaller if smaller.verdict is Verdict.FAIL else finding
     if finding.fewest and len(finding.evidence) <= MAX_EVIDENCE:
         first = None
+    elif not finding.fewest and not is_large:
+        first = first_wrong(operations, model, budget)
     shown = finding.evidence if first is None else (first,)
     related = [] if first is None else _nearby_updates(first, operations, model)
     related += _failed_writes_and_their_reads(shown, operations, model)
@@ -189,5 +191,7 @@ def _register_order(part: Subhistory, model: Model, budget: int) -> list[Operati
             msgspec.structs.replace(plain, name="txn", args=tuple(steps), result=steps)
         )
         originals[id(transactions[-1])] = operation
+    from autograder.checkers.transactions.execution_search import find_witness  # slow to import
+
     finding, serial = find_witness(transactions, LEVELS["strict-serializable"], False, budget)
     return [originals[id(each)] for each in serial] if finding.verdict is Verdict.PASS else None

@@ -25,7 +25,6 @@ from autograder.checkers.histories.operations import Recording, read_recording
 from autograder.checkers.histories.parsing import parse_entries
 from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.steps import TXN
-from autograder.checkers.histories.transactions import adapt_transactions, check_transactions
 from autograder.checkers.model import VARIADIC
 
 __all__ = ["Judged", "decide", "first_wrong", "judge", "order"]
@@ -67,6 +66,8 @@ def decide(
         budget: The number of states that a search may visit.
     """
     if name in TRANSACTIONS:
+        from autograder.checkers.histories import transactions  # slow to import
+
         if initial is not None:
             raise BadHistory(
                 f"--initial does not apply to {name}, where every key starts empty: add a transaction "
@@ -76,8 +77,10 @@ def decide(
         recording = read_recording(parse_entries(data), {TXN: VARIADIC}, False, unit)
         return _decide(
             recording,
-            adapt_transactions(recording, level),
-            lambda operations: check_transactions(recording, operations, level, budget),
+            transactions.adapt_transactions(recording, level),
+            lambda operations: transactions.check_transactions(
+                recording, operations, level, budget
+            ),
         )
     blank = model_named(name)
     recording = read_recording(parse_entries(data), blank.operations, blank.keyed, unit)

@@ -8,6 +8,8 @@ import runpy
 from pathlib import Path
 from typing import Any
 
+from msgspec import Struct
+
 from autograder.base.wording import quote_key, short
 from autograder.checkers import (
     CasRegister,
@@ -29,13 +31,12 @@ from autograder.checkers.histories.multi_register import MultiRegister
 from autograder.checkers.histories.parsing import json_object
 from autograder.checkers.histories.values import Notation
 from autograder.checkers.model import ANY, Outcome
-from autograder.checkers.transactions import LEVELS, SYNONYMS, WEAKER
+from autograder.checkers.transactions.levels import LEVELS, SYNONYMS, WEAKER
 
 
 def _key_value_response(operation: Operation) -> Any:
     """Accept an append without a result, because many stores do not return the old value."""
-    silent = operation.name == "append" and operation.result is None
-    return ANY if silent else KeyValue.response(operation)
+    return ANY if operation.name == "append" and operation.result is None else operation.result
 
 
 def _describe_key_value(operation: Operation) -> str:
@@ -117,8 +118,7 @@ def model_named(name: str) -> Model:
     return model
 
 
-@dataclasses.dataclass(frozen=True)
-class Initial:
+class Initial(Struct, frozen=True):
     """The text of `--initial`, which is parsed once the notation of the history is known."""
 
     text: str

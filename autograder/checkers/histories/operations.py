@@ -79,10 +79,7 @@ def read_recording(
         _read_events(recording, read_events(entries, unit, recording.notes), reader)
     else:
         _read_whole_operations(recording, entries, Clock(unit or "s"), reader)
-    records = recording.records
-    records.sort(key=_interval)
-    _check_one_at_a_time(records)
-    times = (time for record in records for time in (record.invoked, record.returned))
+    times = (time for record in recording.records for time in (record.invoked, record.returned))
     if unit is not None and not any(time and not time.date for time in times):
         recording.notes.append("--unit has no effect, because the history has no numeric times")
     return recording
@@ -107,9 +104,11 @@ def _read_whole_operations(
                 f"{entry.where} has no {name!r}: an operation has client, name, args, invoked, "
                 "returned and result; an event has process, type, f and value"
             )
-        start, end = ticks[invoked.nanoseconds], returned and ticks[returned.nanoseconds]
-        operation = reader.from_entry(entry, start, end)
+        end = ticks[returned.nanoseconds] if returned else None
+        operation = reader.from_entry(entry, ticks[invoked.nanoseconds], end)
         recording.records.append(Record(operation, entry, entry, invoked, returned))
+    recording.records.sort(key=_interval)
+    _check_one_at_a_time(recording.records)
 
 
 def _read_events(recording: Recording, events: list[Event], reader: _OperationReader) -> None:
@@ -122,6 +121,8 @@ def _read_events(recording: Recording, events: list[Event], reader: _OperationRe
         event.entry.process or f"client {number}" for number, event in enumerate(invocations, 1)
     ]
     recording.records = list(map(reader.from_events, clients, invocations, completions))
+    if events[0].time is not None or not recording.has_invocations:  # else each tick is later
+        recording.records.sort(key=_interval)
 
 
 def _unpaired(completions: list[Event]) -> tuple[list[Event], list[Event]]:

@@ -15,8 +15,9 @@ from autograder.checkers.histories.entries import BadHistory
 from autograder.checkers.histories.operations import Record, Recording
 from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.values import Notation, render
-from autograder.checkers.transactions import LEVELS, judge_transactions
 from autograder.checkers.transactions.execution_search import find_witness
+from autograder.checkers.transactions.judge import judge_transactions
+from autograder.checkers.transactions.levels import LEVELS
 
 
 def adapt_transactions(recording: Recording, level: str) -> list[Operation]:

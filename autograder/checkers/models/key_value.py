@@ -64,9 +64,16 @@ def _observable_writes(operations: Sequence[Operation]) -> Callable[[Operation],
     return lambda operation: any(operation.args[1] in value for value in read)
 
 
-def _can_lead_to(state: str, result: Any) -> bool:
-    """Return whether appends alone can turn the state into the value that was read."""
-    return isinstance(result, str) and result.startswith(state)
+def _can_lead_to(state: Any, result: Any) -> bool:
+    """Return whether appends alone can turn the state into the value that was read.
+
+    A recorded history may also put numbers, and append to lists.
+    """
+    if isinstance(state, str):
+        return isinstance(result, str) and result.startswith(state)
+    if isinstance(state, tuple):
+        return isinstance(result, tuple) and result[: len(state)] == state
+    return bool(state == result)
 
 
 KeyValue = Model(

@@ -10,8 +10,3 @@ Start reading at `judge.py`. `levels.py` lists the anomalies that each isolation
 Every reported anomaly is real, but on registers some may be missed. `autograder check` therefore also
 runs `execution_search.py` before it calls a history serializable.
 """
-
-from autograder.checkers.transactions.judge import judge_transactions
-from autograder.checkers.transactions.levels import LEVELS, SYNONYMS, WEAKER
-
-__all__ = ["LEVELS", "SYNONYMS", "WEAKER", "judge_transactions"]

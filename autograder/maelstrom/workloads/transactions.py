@@ -10,7 +10,8 @@ from typing import Any
 from autograder.base.verdict import Verdict
 from autograder.checkers.finding import Judgement
 from autograder.checkers.history import History
-from autograder.checkers.transactions import LEVELS, SYNONYMS, WEAKER, judge_transactions
+from autograder.checkers.transactions.judge import judge_transactions
+from autograder.checkers.transactions.levels import LEVELS, SYNONYMS, WEAKER
 from autograder.maelstrom.rpc import Reply, Rpc
 from autograder.maelstrom.workload import Client, Request, Workload
 

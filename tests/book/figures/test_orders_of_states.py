@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from autograder.checkers import Operation
-from autograder.checkers.transactions import judge_transactions
+from autograder.checkers.transactions.judge import judge_transactions
 from book.figures.cycle import cycle, two_transactions, txn
 from book.figures.lattice import closed, lattice
 from labs.node.errors import TransactionConflict

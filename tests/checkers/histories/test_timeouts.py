@@ -10,7 +10,7 @@ from autograder.base.verdict import Verdict
 from autograder.checkers import CasRegister, check
 from autograder.checkers.histories.judge import decide, judge
 from autograder.checkers.search import Search
-from tests.checkers.etcd_logs import etcd_log
+from tests.checkers.etcd_logs import etcd_log, register_log
 
 LOGS = [etcd_log(seed).encode() for seed in range(40)]
 
@@ -37,3 +37,24 @@ def test_verdicts_are_those_of_the_plain_search(monkeypatch: pytest.MonkeyPatch)
     plain = dataclasses.replace(CasRegister, leads=None, noticed=None)
     for judged in results:
         assert check(judged.operations, plain, effort=0).verdict is judged.finding.verdict
+
+
+@pytest.mark.parametrize("value", ["nil", "77"])
+def test_an_impossible_read_after_many_timeouts_needs_no_search(value: str) -> None:
+    assert decide(register_log(400, 3).encode(), "cas-register").finding.verdict is Verdict.PASS
+    judged = judge(register_log(400, 3, value).encode(), "cas-register", budget=1)
+    assert (judged.finding.verdict, judged.finding.fewest) == (Verdict.FAIL, True)
+    assert [each.name for each in judged.evidence][-1:] == ["read"]
+    assert len(judged.evidence) == (2 if value == "nil" else 1)
+
+
+def test_a_stuck_search_finds_a_violation_that_is_not_a_read() -> None:
+    log = register_log(400, 3) + "999\t:invoke\t:cas\t[77 1]\n999\t:ok\t:cas\t[77 1]\n"
+    judged = judge(log.encode(), "cas-register", budget=20_000)
+    assert [(each.name, each.args) for each in judged.evidence] == [("cas", (77, 1))]
+
+
+def test_a_stuck_search_finds_an_impossible_read_without_the_models_hints() -> None:
+    operations = decide(register_log(400, 3, "77").encode(), "cas-register").operations
+    plain = dataclasses.replace(CasRegister, leads=None, noticed=None, decide=None)
+    assert [each.result for each in check(operations, plain, budget=100_000).evidence] == [77]

@@ -193,3 +193,20 @@ def test_a_users_model_gets_plain_values(tmp_path: Path) -> None:
     )
     text = sequential(("is", "{:a #{2 1}}", "nil"))
     assert run(tmp_path, text, f"{tmp_path}/model.py:M").exit_code == 0
+
+
+@pytest.mark.parametrize(("first", "second"), [("1", "2"), ("[1]", "[2]"), (":a", ":b")])
+def test_concurrent_puts_may_have_values_that_are_not_strings(
+    tmp_path: Path, first: str, second: str
+) -> None:
+    events = [
+        (0, "invoke", "put", first),
+        (1, "invoke", "put", second),
+        (0, "ok", "put", first),
+        (1, "ok", "put", second),
+        (0, "invoke", "get", "nil"),
+        (0, "ok", "get", first),
+    ]
+    form = "{{:process {}, :type :{}, :f :{}, :key 5, :value {}}}\n"
+    result = run(tmp_path, "".join(form.format(*event) for event in events), "key-value")
+    assert result.exit_code == 0, result.output

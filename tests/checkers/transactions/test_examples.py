@@ -10,8 +10,8 @@ from syrupy.assertion import SnapshotAssertion
 
 from autograder.base.verdict import Verdict
 from autograder.checkers import InvalidHistory, Operation
-from autograder.checkers.transactions import LEVELS, judge_transactions
-from autograder.checkers.transactions.levels import ANOMALIES
+from autograder.checkers.transactions.judge import judge_transactions
+from autograder.checkers.transactions.levels import ANOMALIES, LEVELS
 from tests.checkers.transactions.histories import txn
 
 History = list[Operation]

@@ -9,8 +9,9 @@ import pytest
 
 from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
-from autograder.checkers.transactions import LEVELS, judge_transactions
 from autograder.checkers.transactions.execution_search import find_witness
+from autograder.checkers.transactions.judge import judge_transactions
+from autograder.checkers.transactions.levels import LEVELS
 from autograder.checkers.transactions.transaction import parse_transaction
 from tests.checkers.transactions.brute_force import gives_replies, is_allowed, is_serializable
 from tests.checkers.transactions.histories import interleaved, serial

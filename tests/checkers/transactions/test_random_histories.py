@@ -9,7 +9,7 @@ import pytest
 
 from autograder.base.verdict import Verdict
 from autograder.checkers import Operation
-from autograder.checkers.transactions import judge_transactions
+from autograder.checkers.transactions.judge import judge_transactions
 from tests.checkers.transactions.brute_force import from_the_future, is_allowed, is_serializable
 from tests.checkers.transactions.histories import interleaved, serial
 
