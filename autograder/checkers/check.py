@@ -11,6 +11,7 @@ no further in a whole turn, we also check the few operations at that point on th
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable
 from itertools import combinations
 
@@ -161,14 +162,14 @@ def split_by_key(line: Timeline, model: Model) -> list[Subhistory]:
         InvalidHistory: If an operation is not in the model or has unhashable arguments.
     """
     known, keyed = model.operations, model.keyed
-    by_key: dict[object, list[int]] = {}
+    by_key: dict[object, list[int]] = defaultdict(list)
     for i, operation in enumerate(line.operations):
         args = operation.args
         try:
             hash(args)  # arguments may become part of a state or a key
         except TypeError:
             raise InvalidHistory(f"{operation} has unhashable arguments") from None
-        if known.get(operation.name) not in (VARIADIC, len(args)):
+        if (count := known.get(operation.name)) != len(args) and count != VARIADIC:
             raise InvalidHistory(f"a {model.name} has no operation {operation}")
-        by_key.setdefault(args[0] if keyed else None, []).append(i)
+        by_key[args[0] if keyed else None].append(i)
     return [Subhistory(line, indexes, []) for indexes in by_key.values()]

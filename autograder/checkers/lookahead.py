@@ -58,7 +58,7 @@ class Lookahead:
             if i == self._end:
                 return False
             if not self._leads(state, self._calls[i].response) and not (
-                self._required_write_explains(i, base, mask) or self._optional_write_explains(i)
+                self._optional_write_explains(i) or self._required_write_explains(i, base, mask)
             ):
                 return True
             i = self._next[i + 1]

@@ -20,6 +20,7 @@ DEFAULT_EFFORT = 100_000  # the total number of operations that minimization may
 _SMALL_SUBHISTORY = 50  # in a larger subhistory, relaxed operations may take effect repeatedly
 # the initial number of operations on each side of the point where the search failed
 _INITIAL_WINDOW = 8
+_RARE = 8  # the most reads and writes of a rare value
 _MAX_BYTES = 24 << 20  # for the states of one search, which may outgrow those of the history
 _SAMPLE_INTERVAL = 16  # the most states that a search visits between two estimates of its memory
 
@@ -122,15 +123,17 @@ class Minimizer:
         """
         fixed, width = self.part.fixed, _INITIAL_WINDOW
         end = bisect_left(fixed, self.failure.reached)
-        writes = self._writes_of_reads(fixed[end : end + width])
+        near = fixed[end : end + width]
+        additions = [
+            each for each in (self._rare_values(near), self._writes_of_reads(near)) if each
+        ]
         try:
             while width < len(fixed):
                 window = fixed[max(0, end - width) : end + width]
                 window.sort(key=lambda i: abs(i - fixed[end]))
-                if self._fails(window):
-                    return window
-                if writes and self._fails(window := [*dict.fromkeys([*writes, *window])]):
-                    return window
+                for distant in ([], *additions):
+                    if self._fails(suspects := [*dict.fromkeys([*distant, *window])]):
+                        return suspects
                 width *= 4
         except EffortExhausted:
             pass
@@ -141,19 +144,39 @@ class Minimizer:
 
         If values repeat, any relaxed write of its value explains a stale read, however distant it is.
         """
-        operations, model = self.part.timeline.operations, self.model
-        reads = [
-            i for i in places if operations[i].name in model.reads and succeeded(operations[i])
-        ]
-        was_read = membership_test(model.response(operations[i]) for i in reads)
-        writes = [
-            i
-            for i in reversed(self.part.fixed)
-            if (each := operations[i]).name in model.anew
-            and (succeeded(each) or is_open(each))
-            and was_read(each.args[model.anew[each.name]])
-        ]
+        reads = self._values_read(places)
+        was_read = membership_test(reads.values())
+        writes = [i for i, value in reversed(self._values_written.items()) if was_read(value)]
         return [*reads, *writes] if writes else []
+
+    def _rare_values(self, places: list[int]) -> list[int]:
+        """Return every read and write of the rare values that the reads among `places` returned.
+
+        A write that timed out can explain a much later read, unless an earlier read has seen it.
+        """
+        values = {**self._values_written, **self._values_read(self.part.fixed)}
+        uses = (
+            [i for i, value in values.items() if value == found]
+            for found in self._values_read(places).values()
+        )
+        return [i for each in uses if len(each) <= _RARE for i in each] if self.model.anew else []
+
+    def _values_read(self, places: list[int]) -> dict[int, Any]:
+        operations, model = self.part.timeline.operations, self.model
+        return {
+            i: model.response(operations[i])
+            for i in places
+            if operations[i].name in model.reads and succeeded(operations[i])
+        }
+
+    @cached_property
+    def _values_written(self) -> dict[int, Any]:
+        operations, anew = self.part.timeline.operations, self.model.anew
+        return {
+            i: each.args[anew[each.name]]
+            for i in self.part.fixed
+            if (each := operations[i]).name in anew and (succeeded(each) or is_open(each))
+        }
 
 
 def search_relaxed(part: Subhistory, model: Model, kept: list[int], budget: int) -> Result:

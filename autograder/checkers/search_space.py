@@ -5,6 +5,7 @@ These optimizations keep it small:
 - A call that leaves the state unchanged is linearized as soon as it matches, without backtracking.
 - Among equivalent calls, only the one with the earliest deadline is tried.
 - Optional calls are tried last, and only if they change the state and the change is observable.
+- Optional calls are not tried if no remaining read could observe them.
 - Optional calls are not tried if every call that may come next would overwrite their effect.
 - The set of linearized calls is a bit mask that starts at the first call not in the set.
 - States that an upcoming read rules out are pruned (`lookahead.py`).

@@ -15,6 +15,8 @@ from typing import Any, NamedTuple
 from autograder.base.verdict import Verdict
 from autograder.checkers import Finding, Model, Operation, check
 from autograder.checkers.calls import Call, calls_of
+from autograder.checkers.check import DEFAULT_BUDGET
+from autograder.checkers.search import Result, search
 from autograder.checkers.timeline import Subhistory, timeline
 
 POINTS = 8  # limit per figure; more would be too large for the page and too hard to solve
@@ -100,6 +102,12 @@ def orders_of(operations: Iterable[Operation], model: Model) -> Orders:
     indexes = {id(operation): i for i, operation in enumerate(line.operations)}
     owners = [indexes[id(call.operation)] for call in calls]
     return Orders(line.operations, line.last, calls, owners, states, steps, finding, linearization)
+
+
+def search_only(history: Sequence[Operation], model: Model) -> Result:
+    """Run the general search on the history of one object, without the shortcuts that `check` tries."""
+    whole = Subhistory(timeline(history), list(range(len(history))), [])
+    return search(whole, model, DEFAULT_BUDGET)
 
 
 def table(calls: list[Call], model: Model) -> tuple[list[State], dict[tuple[int, int], Step]]:

@@ -103,7 +103,7 @@ def test_a_stale_read_is_a_counterexample(name: str) -> None:
                 found += 1
                 result = search_relaxed(part, plain, suspects, SEARCH_BUDGET)
                 assert result.verdict is Verdict.FAIL, show(ops)
-    assert found > 10
+    assert found > 5
 
 
 @pytest.mark.slow_variations

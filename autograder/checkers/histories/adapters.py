@@ -87,7 +87,10 @@ def exact_operation(record: Record, notation: Notation) -> Operation:
     See `values.exact`. Raises `BadHistory`.
     """
     operation, entry = record.operation, record.start
-    if type(operation.result) in EXACT and EXACT.issuperset(map(type, operation.args)):
+    for value in (operation.result, *operation.args):
+        if type(value) not in EXACT:
+            break
+    else:
         return operation
     try:
         args = tuple([exact(arg, notation) for arg in operation.args])

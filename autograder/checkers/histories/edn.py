@@ -28,6 +28,7 @@ TOKEN = re.compile(
     | (?P<character>\\(?:\w+|.)) | (?P<other>.))""",
     re.VERBOSE | re.DOTALL,
 )
+PLAIN_WORDS = re.compile(r"[a-z0-9:._/, -]+(?=[ ,\[\]})])")
 # These are compiled on use, because most files need few of them.
 REGEX_END = r'(?s)\\.|(")'
 INTEGER = r"[+-]?[0-9]+N?"
@@ -174,7 +175,7 @@ class Reader:
         """Read the value that starts with this token."""
         match kind:
             case "word":
-                return self._words[token] if token in self._words else self._word(token)
+                return self._word(token)
             case "open":
                 return self._collection(token)
             case "string":
@@ -214,7 +215,7 @@ class Reader:
 
     def _collection(self, opened: str) -> Any:
         self._descend()
-        items, end = [], ("close", CLOSING[opened])
+        items, end = self._plain_words(), ("close", CLOSING[opened])
         while (token := self.next()) != end:
             if token is None:
                 raise self.bad(f"{opened!r} is never closed")
@@ -225,6 +226,14 @@ class Reader:
         if len(items) % 2:
             raise self.bad("a map has a key without a value")
         return Map(list(zip(items[::2], items[1::2], strict=True)))
+
+    def _plain_words(self) -> list[Any]:
+        """Read the words that begin a collection in one step, because most collections have no more."""
+        words = PLAIN_WORDS.match(self._text, self._at)
+        if words is None:
+            return []
+        self._at = words.end()
+        return list(map(self._word, words[0].replace(",", " ").split()))
 
     def _namespaced_map(self, namespace: str) -> Map:
         inner = self._required_value()
@@ -259,6 +268,8 @@ class Reader:
     def _word(self, word: str) -> Any:
         if word.isdigit() and word.isascii() and len(word) <= MAX_DIGITS:
             return int(word)
+        if word in self._words:
+            return self._words[word]
         if word.lstrip("+-")[:1].isdigit():
             if len(word) > MAX_DIGITS:
                 raise self.bad(f"a number has more than {MAX_DIGITS:,} digits")

@@ -15,6 +15,12 @@ OTHER_NAMES = {
     "error": ("ok", "success", "status"),
     "time": ("timestamp", "ts"),
 }
+# The fields that can affect the verdict. All others are skipped.
+FIELDS = frozenset({
+    "client", "name", "args", "invoked", "returned", "result", "error",
+    "process", "type", "f", "key", "value", "time", "index",
+})  # fmt: skip
+OTHER_FIELDS = frozenset().union(*OTHER_NAMES.values())
 NEMESIS = "nemesis"  # the Jepsen process that injects faults
 
 

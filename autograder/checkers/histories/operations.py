@@ -121,7 +121,10 @@ def _read_events(recording: Recording, events: list[Event], reader: _OperationRe
         event.entry.process or f"client {number}" for number, event in enumerate(invocations, 1)
     ]
     recording.records = list(map(reader.from_events, clients, invocations, completions))
-    if events[0].time is not None or not recording.has_invocations:  # else each tick is later
+    if not recording.has_invocations:
+        recording.records.sort(key=_interval)
+        _check_one_at_a_time(recording.records)
+    elif events[0].time is not None:  # invocations may have the same tick
         recording.records.sort(key=_interval)
 
 
@@ -277,11 +280,12 @@ class _OperationReader:
             return value
         if end.key is not UNSET:
             key = end.key
-        elif start.key is not UNSET or not _is_pair(end.value):
+        elif start.key is not UNSET or not _is_pair(value):
             return value
         else:
-            key, inner = end.value
-            if not _is_pair(start.value) and not _is_same(key, args[0], end.notation):
+            key, inner = value
+            has_key = value is end.value and _is_same(key, args[0], end.notation)
+            if not _is_pair(start.value) and not has_key:
                 return value  # the invocation had a bare key, so this is a bare result
             value = inner
         if not _is_same(key, args[0], end.notation):

@@ -13,7 +13,13 @@ from typing import IO, Any
 
 from autograder.base.text_files import NotText, decode_text
 from autograder.checkers.histories import edn, jepsen_log
-from autograder.checkers.histories.entries import OTHER_NAMES, BadHistory, ParsedEntry, client_name
+from autograder.checkers.histories.entries import (
+    FIELDS,
+    OTHER_FIELDS,
+    BadHistory,
+    ParsedEntry,
+    client_name,
+)
 from autograder.checkers.histories.plain_events import plain_events
 from autograder.checkers.histories.values import Notation, brief, name_of, pairs_of
 
@@ -28,13 +34,6 @@ UNSUPPORTED = {
     b"\x28\xb5\x2f\xfd": "this file is compressed with zstd: decompress it first",
     b"JEPSEN": "this is Jepsen's binary format: use history.edn or history.txt",
 }
-# The fields that can affect the verdict. All others are skipped.
-FIELDS = frozenset({
-    "client", "name", "args", "invoked", "returned", "result", "error",
-    "process", "type", "f", "key", "value", "time", "index",
-})  # fmt: skip
-OTHER_FIELDS = frozenset().union(*OTHER_NAMES.values())
-
 STRUCTURED = re.compile(r"[\s\[(]*(?:[{;]|#\S)")
 # includes the byte order marks in concatenated files
 JSON_GAP = re.compile(r"[\s,\ufeff\x1a\x1e]*")

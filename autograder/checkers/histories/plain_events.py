@@ -1,36 +1,33 @@
-"""A shortcut through the usual lines of an EDN history, which is ten times as fast as `edn.Reader`.
+"""A shortcut through the usual lines of an EDN history, which is several times as fast as `edn.Reader`.
 
     {:process 3, :type :invoke, :f :cas, :value [0 2], :time 1200, :index 17}
 
-A line is plain if it has one event, with only Jepsen's own fields and without escapes, maps, sets or tags.
+A line is plain if it has one event, without escapes, maps, sets or tags in its values.
 One regular expression cuts many such lines into columns. It only finds where each value ends, and leaves
-the value's meaning to the reader, whose results are cached. The reader also gets every other line,
+the value's meaning to the reader, which sees a repeated value once. The reader also gets every other line,
 so the shortcut never reports an error.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
-from functools import lru_cache
-from itertools import count, repeat
+from collections.abc import Callable, Iterable, Sequence
+from itertools import repeat
 from typing import Any
 
 from msgspec import UNSET
 
 from autograder.checkers.histories import edn
-from autograder.checkers.histories.entries import ParsedEntry, client_name
+from autograder.checkers.histories.entries import FIELDS, OTHER_FIELDS, ParsedEntry, client_name
 from autograder.checkers.histories.values import Notation, name_of
 
 _BATCH = 1 << 16  # characters; it bounds the memory of the columns
-_WORD = (
-    r"[a-z0-9:._/-]{1,99}+(?=[ ,\]}])"  # too short and too simple for a number that is out of range
-)
+_WORD = r"[a-z0-9:._/-]{1,99}+"  # too short and too simple for a number that is out of range
 _STRING = r'"[^"\\\n]*+"'
 _VALUE = rf"{_WORD}|{_STRING}"
 for _ in range(3):  # the levels of a transaction: its steps, one step, and the list that was read
-    _VALUE = rf"{_WORD}|{_STRING}|\[(?:[ ,]|{_VALUE})*\]"
-_FIELDS = {  # in the order of `ParsedEntry`
+    _VALUE = rf"{_WORD}|{_STRING}|\[(?:(?:{_VALUE})(?:[ ,]++|(?=\])))*\]"
+_COLUMNS = {  # in the order of `ParsedEntry`
     "process": _WORD,
     "type": _WORD,
     "f": _WORD,
@@ -43,10 +40,11 @@ _FIELDS = {  # in the order of `ParsedEntry`
 # No group repeats possessively, because early releases of Python 3.11 mismatch those.
 # `(?(n)(?!))` fails at a field that has appeared already.
 _FIELD = "|".join(
-    f"{name} (?({group})(?!))({value})" for group, (name, value) in enumerate(_FIELDS.items(), 1)
+    f"{name} (?({group})(?!))({value})" for group, (name, value) in enumerate(_COLUMNS.items(), 1)
 )
+_UNUSED = rf"(?!(?:{'|'.join(sorted(FIELDS | OTHER_FIELDS))}) )[a-z?-]++ (?:{_WORD}|{_STRING})"
 # The last group takes the rest of the batch, from the first line that is not plain.
-_LINE = rf"\n *+\{{(?::(?:{_FIELD}),? ?)+\}}|((?s:.+))"
+_LINE = rf"\n *+(?:#jepsen\.history\.Op ?)?\{{(?::(?:{_FIELD}|{_UNUSED})(?:[ ,]++|(?=\}})))+\}}|((?s:.+))"
 
 
 def plain_events(reader: edn.Reader) -> list[ParsedEntry]:
@@ -58,39 +56,25 @@ def plain_events(reader: edn.Reader) -> list[ParsedEntry]:
     rest = rows.pop()[-1] if rows[-1][-1] else ""
     if not rows:
         return []
-    lines = count(reader.line + 1)
+    lines = range(reader.line + 1, reader.line + 1 + len(rows))
     reader.skip(len(batch) - len(rest))
     process, kind, f, key, value, time, index, error, _ = zip(*rows, strict=True)
-    return list(
-        map(
-            ParsedEntry,
-            lines,
-            repeat(Notation.EDN),
-            map(_process, process),
-            map(_name, kind),
-            map(_name, f),
-            _values(key, UNSET),
-            _values(value, UNSET),
-            _values(time, None),
-            _values(index, None),
-            _values(error, None),
-        )
-    )
+    columns = [
+        _converted(process, lambda text: client_name(edn.first_value(text), Notation.EDN), None),
+        *(
+            _converted(each, lambda text: name_of(edn.first_value(text)), None)
+            for each in (kind, f)
+        ),
+        *(_converted(each, edn.first_value, UNSET) for each in (key, value)),
+        *(_converted(each, edn.first_value, None) for each in (time, index, error)),
+    ]
+    return list(map(ParsedEntry, lines, repeat(Notation.EDN), *columns))
 
 
-def _values(column: Sequence[str], missing: Any) -> Iterable[Any]:
-    if all(column):
-        return map(edn.first_value, column)
-    if any(column):
-        return [edn.first_value(text) if text else missing for text in column]
-    return repeat(missing)
-
-
-@lru_cache(maxsize=1_000)
-def _process(text: str) -> str | None:
-    return client_name(edn.first_value(text), Notation.EDN) if text else None
-
-
-@lru_cache(maxsize=1_000)
-def _name(text: str) -> Any:
-    return name_of(edn.first_value(text)) if text else None
+def _converted(column: Sequence[str], convert: Callable[[str], Any], missing: Any) -> Iterable[Any]:
+    """Convert each distinct text of a column once. An empty text means that the field is missing."""
+    if not any(column):
+        return repeat(missing)
+    texts = set(column) - {""}
+    values = dict(zip(texts, map(convert, texts), strict=True))
+    return map(values.get, column, repeat(missing))

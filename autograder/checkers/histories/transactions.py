@@ -62,7 +62,7 @@ def _step(step: tuple[str, Any, Any], lists: bool, notation: Notation) -> tuple[
     verb, key, value = step
     if not isinstance(value, tuple) or verb == "append":
         return verb, key, value
-    return verb, key, list(value) if lists else Atom(render(value, notation), value)
+    return verb, key, list(value) if lists and verb == "r" else Atom(render(value, notation), value)
 
 
 def _check_write(

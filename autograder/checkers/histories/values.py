@@ -52,7 +52,9 @@ def exact(value: Any, notation: Notation, depth: int = 0) -> Any:
         return value
     if isinstance(value, list | tuple):
         _check_depth(depth)
-        return Vector([exact(item, notation, depth + 1) for item in value])
+        return Vector(
+            [item if type(item) in EXACT else exact(item, notation, depth + 1) for item in value]
+        )
     if kind is float and notation is Notation.JSON and value.is_integer():
         return int(Decimal(repr(value)))
     return Atom(render(value, notation, depth), value)

@@ -16,7 +16,7 @@ from autograder.checkers.histories.parsing import parse_entries
 from autograder.cli.gossip_files import history_txt_lines
 from labs.node import KeyDoesNotExist, PreconditionFailed
 from tests.checkers import large
-from tests.checkers.histories.helpers import asked, lines, run
+from tests.checkers.histories.helpers import asked, check, lines, run
 
 JEPSEN = """\
 {:process 0, :type :invoke, :f :write, :value 3}
@@ -371,3 +371,20 @@ def test_bad_input_is_reported_with_its_line(
     result = run(tmp_path, text, model)
     assert result.exit_code == 2, result.output
     assert said in " ".join(result.output.split())
+
+
+def test_the_terminal_explains_one_wrong_history_and_json_all(tmp_path: Path) -> None:
+    files = [tmp_path / name for name in "abc"]
+    for file, read in zip(files, "434", strict=True):
+        file.write_text(JEPSEN.replace("READ", read))
+    report = tmp_path / "report.json"
+    words = [*files, files[1], "--model", "cas-register"]
+    plain, with_report = check(*words), check(*words, "--json", report)
+    assert plain.output == with_report.output
+    *_, last_wrong, advice, total = plain.output.splitlines()
+    assert last_wrong.startswith(f"{files[1]}: WRONG")
+    assert "check it alone" in advice
+    assert total == "4 histories: 2 wrong, 2 right"
+    _, first, _, second = json.loads(report.read_text())["histories"]
+    assert first == second
+    assert all(f"line {each['lines'][-1]}" in plain.output for each in first["evidence"])

@@ -193,6 +193,11 @@ def test_evidence_names_the_line_in_every_layout(
 
 
 REJECTED = {
+    "a list written among appends": (
+        sequential(("txn", "[[:w 1 []] [:append 2 2]]", "nil")),
+        "serializable",
+        "line 1: this transaction writes a register",
+    ),
     "own-times-go-back": (stale_read(4, 3, 5, 6), "register", "line 2: the events of one process"),
     "some-times-missing": (stale_read(3, None, 1, 2), "register", "line 2: this event has no time"),
     "time-is-a-flag": (stale_read(1, True, 3, 4), "register", "line 2: time is true"),

@@ -11,7 +11,7 @@ from autograder.checkers.histories import edn, parsing, plain_events
 from autograder.checkers.histories.entries import BadHistory
 from autograder.checkers.histories.values import Notation, brief
 
-FIELDS = ("process", "type", "f", "key", "value", "time", "index", "error")
+FIELDS = ("process", "type", "f", "key", "value", "time", "index", "error", "node", "ok", "result")
 WORDS = ("0", "7", "007", "-3", "1.5", "1e5", "1/2", "4/2", "nil", "true", ":ok", ":a/b", "a", ":")
 STRINGS = ('""', '"x"', '"a, :f 1}"', '"[;"', '"é"')
 ODD = (
@@ -42,9 +42,10 @@ def random_history(random: Random) -> str:
     for _ in range(random.randint(2, 6)):
         pairs = [
             f":{name} {random_value(random) if name == 'value' else random.choice(WORDS)}"
-            for name in random.sample(FIELDS, random.randint(1, len(FIELDS)))
+            for name in random.sample(FIELDS, random.randint(1, 6))
         ]
-        lines.append(f"{{{random.choice((' ', ', ')).join(pairs)}}}")
+        tag = random.choice(("", "", "#jepsen.history.Op"))
+        lines.append(f"{tag}{{{random.choice((' ', ', ')).join(pairs)}}}")
     text = random.choice(("{}\n", "{}", "[{}]")).format(random.choice(("\n", "\n ")).join(lines))
     for _ in range(random.randrange(3)):
         at = random.randrange(3, len(text))
@@ -79,7 +80,8 @@ def test_jepsens_usual_lines_take_the_shortcut() -> None:
     reader = edn.Reader(
         '\n{:process 6, :type :invoke, :f :append, :key "0", :value "x 6 0 y"}'
         "\n{:type :fail, :f :cas, :value [3 [1 2]], :time 19, :process 2, :error :timeout, :index 7}"
-        "\n{:index 8, :time 25, :type :ok, :process 1, :f :txn, :value [[:r 1 [2 3]] [:append 1 4]]}"
+        '\n#jepsen.history.Op{:node "n1", :index 8, :time 25,'
+        " :type :ok, :process 1, :f :txn, :value [[:r 1 [2 3]] [:append 1 4]]}"
         "\n{:type :info, :f :start, :value {:cut #{}}, :process :nemesis}"
     )
     assert [entry.line for entry in plain_events.plain_events(reader)] == [2, 3, 4]
