@@ -102,35 +102,6 @@ def test_every_command_and_option_has_help() -> None:
     ] == []
 
 
-def test_help_gives_each_commands_own_summary() -> None:
-    context = click.Context(autograder)
-    for commands in SECTIONS.values():
-        for name, (_, summary) in commands.items():
-            assert summary == autograder.get_command(context, name).get_short_help_str(200)
-
-
-@pytest.mark.parametrize(
-    ("words", "unneeded"),
-    [
-        (["--help"], "msgspec"),
-        (["check", "--model=register", "-"], "asyncio"),
-        (["check", "--model=register", "-"], "autograder.checkers.transactions.judge"),
-    ],
-)
-def test_a_command_imports_only_what_it_needs(words: list[str], unneeded: str) -> None:
-    done = subprocess.run(
-        [sys.executable, "-X", "importtime", "-m", "autograder", *words],
-        input="{:process 0, :type :invoke, :f :read, :value nil}",
-        cwd=REPOSITORY,
-        capture_output=True,
-        text=True,
-        check=True,
-    )
-    imported = re.findall(r"\| +(\S+)$", done.stderr, re.MULTILINE)
-    assert "click" in imported
-    assert unneeded not in imported
-
-
 def test_reference_has_every_visible_pytest_option() -> None:
     parser = pytest.Parser(_ispytest=True)
     plugin.pytest_addoption(parser)

@@ -56,7 +56,7 @@ def test_a_stuck_search_finds_a_violation_that_is_not_a_read() -> None:
 
 def test_a_write_that_timed_out_cannot_be_read_again_after_other_writes() -> None:
     early = "998\t:invoke\t:write\t9\n999\t:invoke\t:read\tnil\n999\t:ok\t:read\t9\n"
-    judged = judge((early + register_log(400, 3, "9")).encode(), "cas-register", budget=30_000)
+    judged = judge((early + register_log(400, 4, "9")).encode(), "cas-register", budget=30_000)
     assert judged.finding.verdict is Verdict.FAIL
     assert [each.result for each in judged.evidence].count(9) == 2
 
