@@ -16,7 +16,7 @@ from autograder.checkers.explanations import duration, explain_counterexample
 from autograder.checkers.histories.edn import Atom
 from autograder.checkers.histories.entries import ParsedEntry
 from autograder.checkers.histories.hints import hints
-from autograder.checkers.histories.operations import Record
+from autograder.checkers.histories.recording import Record
 from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.steps import TXN
 from autograder.checkers.histories.values import brief, render

@@ -21,7 +21,7 @@ from autograder.checkers.calls import succeeded
 from autograder.checkers.histories import edn
 from autograder.checkers.histories.edn import Atom
 from autograder.checkers.histories.entries import BadHistory
-from autograder.checkers.histories.operations import Record, Recording
+from autograder.checkers.histories.recording import Record, Recording
 from autograder.checkers.histories.steps import TXN
 from autograder.checkers.histories.values import (
     EXACT,
@@ -56,20 +56,7 @@ def adapt(
         reject_independent_keys(recording, name)
     if model.personal and not recording.has_processes:
         raise BadHistory(f"the model {model.name!r} needs a process in each event")
-    operations = []
-    notation, adapter = recording.notation, ADAPTERS.get(name)
-    for record in recording.records:
-        try:
-            if adapter is None:
-                operations.append(_plain_operation(record, notation))
-            elif record.echo is None:
-                operations.append(adapter(exact_operation(record, notation)))
-            else:
-                operations.append(
-                    adapter(_with_echo(record, exact_operation(record, notation), name))
-                )
-        except (BadValue, _Unsuitable) as error:
-            raise record.last.bad(str(error)) from None
+    operations = _translate(recording, name)
     if initial is not UNSET:
         model = dataclasses.replace(model, initial=_initial_state(recording, name, model, initial))
     if built_in:
@@ -79,6 +66,23 @@ def adapt(
     if name in ("cas-register", "cas-store"):
         return _allow_cas_on_nil(operations, model, recording)
     return operations, model
+
+
+def _translate(recording: Recording, name: str) -> list[Operation]:
+    operations = []
+    notation, adapter = recording.notation, ADAPTERS.get(name)
+    for record in recording.records:
+        try:
+            if adapter is None:
+                operations.append(_plain_operation(record, notation))
+                continue
+            operation = exact_operation(record, notation)
+            if record.echo is not None:
+                operation = _with_echo(record, operation, name)
+            operations.append(adapter(operation))
+        except (BadValue, _Unsuitable) as error:
+            raise record.last.bad(str(error)) from None
+    return operations
 
 
 def exact_operation(record: Record, notation: Notation) -> Operation:

@@ -16,7 +16,10 @@ LOGGED = (
     r" *(?:\t:?(?P<f>\S+) *\t(?P<value>.*))?"
 )
 # The same after a terminal has replaced the tabs with spaces.
-SPACED = r"(?<!\S)(?P<process>c?\d+) +:(?P<type>invoke|ok|fail|info)(?!\S)(?: +:?(?P<f>\S+) +(?P<value>.*))?"
+SPACED = (
+    r"(?<!\S)(?P<process>c?\d+) +:(?P<type>invoke|ok|fail|info)(?!\S)"
+    r"(?: +:?(?P<f>\S+) +(?P<value>.*))?"
+)
 # A line that starts like an event, and so must not be skipped like the other lines of a log.
 EVENT_START = r"c?\d+\s+:\S"
 ERROR_CODE = r"\s*[0-9]{1,6}\s*"

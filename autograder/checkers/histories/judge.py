@@ -21,8 +21,9 @@ from autograder.checkers.histories.evidence_search import (
     with_order,
 )
 from autograder.checkers.histories.models import TRANSACTIONS, Initial, model_named
-from autograder.checkers.histories.operations import Recording, read_recording
+from autograder.checkers.histories.operations import read_recording
 from autograder.checkers.histories.parsing import parse_entries
+from autograder.checkers.histories.recording import Recording
 from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.steps import TXN
 from autograder.checkers.model import VARIADIC

@@ -9,7 +9,7 @@ from functools import cached_property
 import msgspec
 
 from autograder.checkers import Finding, Model, Operation
-from autograder.checkers.histories.operations import Record, Recording
+from autograder.checkers.histories.recording import Record, Recording
 from autograder.checkers.histories.values import fixed, plain
 
 

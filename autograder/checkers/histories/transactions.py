@@ -12,7 +12,7 @@ from autograder.checkers import Operation
 from autograder.checkers.histories.adapters import exact_operation, reject_independent_keys
 from autograder.checkers.histories.edn import Atom
 from autograder.checkers.histories.entries import BadHistory
-from autograder.checkers.histories.operations import Record, Recording
+from autograder.checkers.histories.recording import Record, Recording
 from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.values import Notation, render
 from autograder.checkers.transactions.execution_search import find_witness

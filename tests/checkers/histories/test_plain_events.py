@@ -40,9 +40,10 @@ def random_value(random: Random, depth: int = 0) -> str:
 def random_history(random: Random) -> str:
     lines = []
     for _ in range(random.randint(2, 6)):
+        choose = random.choices if random.random() < 0.1 else random.sample  # some fields repeat
         pairs = [
             f":{name} {random_value(random) if name == 'value' else random.choice(WORDS)}"
-            for name in random.sample(FIELDS, random.randint(1, 6))
+            for name in choose(FIELDS, k=random.randint(1, 6))
         ]
         tag = random.choice(("", "", "#jepsen.history.Op"))
         lines.append(f"{tag}{{{random.choice((' ', ', ')).join(pairs)}}}")
