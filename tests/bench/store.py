@@ -1,43 +1,56 @@
-"""The cost of a put in the replicated store, with real processes: three servers against one."""
+"""The rate of puts in the replicated store, with real processes: three servers, one, and `$BASELINE`."""
 
 from __future__ import annotations
 
 import asyncio
 import tempfile
 import time
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, chdir, contextmanager
 from functools import partial
 from pathlib import Path
 from statistics import median
-from typing import Any
+from typing import Any, NamedTuple
 
 from autograder.base.catalog import REPOSITORY
 from autograder.checkers import MAYBE
-from autograder.services.store.client import run_client
+from autograder.services.store.client import fetch_statuses, run_client
 from autograder.services.store.demo import NAMES, running
 from autograder.services.store.solution import Solution
 from labs.node import KeyDoesNotExist, Node, RPCError
-from tests.bench.results import Row, interleave, ratio
+from tests.bench.baseline import BASELINE, projects_to_measure
+from tests.bench.results import Row, ratio
 
 SOLUTIONS = REPOSITORY / "solutions"
 VALUE = "a value of some length"
+PUTS = {1: 100, 16: 50, 64: 25}  # in one run by each client, for each number of clients
 
 
-# Takes the number of clients and of sequential puts per client, and returns seconds per put.
-Store = Callable[[int, int], float]
+class Run(NamedTuple):
+    """Puts per second, and the fsyncs per put of the server that made the most."""
+
+    rate: float
+    fsyncs: float
+
+
+# Takes the number of clients and of sequential puts per client.
+Store = Callable[[int, int], Run]
 
 
 def measure(quick: bool) -> list[Row]:
-    """Compare the time per put with one client and with sixteen concurrent clients."""
-    rounds, puts = (3, 20) if quick else (11, 50)
+    """Measure the rate of puts with 1, 16 and 64 concurrent clients."""
+    rounds, divisor = (3, 5) if quick else (11, 1)
     with ExitStack() as stack:
-        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-")))
-        stores = {
-            "three servers": stack.enter_context(reference_group(folder / "three", NAMES)),
-            "one server": stack.enter_context(reference_group(folder / "one", NAMES[:1])),
-        }
-        return [row for clients in (1, 16) for row in compare(stores, rounds, clients, puts)]
+        projects = stack.enter_context(projects_to_measure())
+        groups = {"three servers": (REPOSITORY, NAMES), "one server": (REPOSITORY, NAMES[:1])}
+        if BASELINE:
+            groups[f"three servers of {BASELINE}"] = projects[-1], NAMES
+        stores = {name: stack.enter_context(reference_group(*how)) for name, how in groups.items()}
+        return [
+            row
+            for clients, puts in PUTS.items()
+            for row in compare(stores, rounds, clients, puts // divisor)
+        ]
 
 
 async def put_uncontended(clerk: Any, key: str, version: int) -> None:
@@ -54,24 +67,38 @@ async def put_uncontended(clerk: Any, key: str, version: int) -> None:
 
 
 def compare(stores: dict[str, Store], rounds: int, clients: int, puts: int) -> Iterator[Row]:
-    """Yield the first store's time per put relative to each of the others."""
-    samples = interleave(rounds, *(partial(store, clients, puts) for store in stores.values()))
-    for name, other in list(zip(stores, samples, strict=True))[1:]:
-        label = f"time per put, {clients} in flight: three servers / {name}"
-        note = f"{1e3 * median(samples[0]):.3g} ms, {1e3 * median(other):.3g} ms"
-        yield Row(label, ratio(samples[0], other), "times", None, note)
+    """Yield the first store's rate, and its ratio to each of the others in alternating runs."""
+    samples = [[store(clients, puts) for store in stores.values()] for _ in range(rounds)]
+    (_, ours), *others = zip(stores, zip(*samples, strict=True), strict=True)
+    label, rates = f"puts, {clients} in flight: three servers", [run.rate for run in ours]
+    yield Row(label, median(rates), "per second", None, describe(ours))
+    for name, runs in others:
+        relative = ratio(rates, [run.rate for run in runs])
+        yield Row(f"{label} / {name}", relative, "times", None, f"against {describe(runs)}")
+
+
+def describe(runs: Sequence[Run]) -> str:
+    rate, fsyncs = map(median, zip(*runs, strict=True))
+    return f"{rate:,.0f} per second, {fsyncs:.2g} fsyncs per put"
 
 
 @contextmanager
-def reference_group(folder: Path, names: tuple[str, ...]) -> Iterator[Store]:
-    """Run a replica group of the reference solution."""
-    folder.mkdir()
+def reference_group(project: Path, names: tuple[str, ...]) -> Iterator[Store]:
+    """Run a replica group of a checkout's reference solution."""
     clerk = Solution(SOLUTIONS).clerk()
-    with running(SOLUTIONS, folder, names) as servers:
-        for name in names:
-            servers.start(name)
+    with (
+        tempfile.TemporaryDirectory(prefix="bench-") as folder,
+        running(project / "solutions", Path(folder), names) as servers,
+    ):
+        with chdir(project):  # the servers import the autograder from there
+            for name in names:
+                servers.start(name)
 
-        async def work(clients: int, puts: int, node: Node) -> float:
+        async def count_fsyncs(node: Node) -> dict[str, int]:
+            statuses = await fetch_statuses(node, [*names])
+            return {name: status.fsyncs for name, status in statuses.items() if status}
+
+        async def work(clients: int, puts: int, node: Node) -> Run:
             clerks = [clerk(node, [*names]) for _ in range(clients)]
 
             async def write(number: int) -> None:
@@ -84,11 +111,13 @@ def reference_group(folder: Path, names: tuple[str, ...]) -> Iterator[Store]:
                     await each.get("nothing")  # so that the clerk finds the leader
                 except KeyDoesNotExist:
                     pass
-            began = time.perf_counter()
+            before, began = await count_fsyncs(node), time.perf_counter()
             await asyncio.gather(*map(write, range(clients)))
-            return (time.perf_counter() - began) / (clients * puts)
+            seconds, after = time.perf_counter() - began, await count_fsyncs(node)
+            fsyncs = max((after[name] - before[name] for name in after.keys() & before), default=0)
+            return Run(clients * puts / seconds, fsyncs / (clients * puts))
 
-        def store(clients: int, puts: int) -> float:
+        def store(clients: int, puts: int) -> Run:
             return asyncio.run(run_client(servers.addresses, partial(work, clients, puts)))
 
         store(1, 1)
