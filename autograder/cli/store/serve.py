@@ -6,6 +6,7 @@ import asyncio
 import logging
 import shlex
 import signal
+import socket
 import sys
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
@@ -29,7 +30,12 @@ from autograder.cli.store.options import (
     store_dir,
 )
 from autograder.services.store.client import run_client
-from autograder.services.store.directory import check_directory, journal_errors, locked
+from autograder.services.store.directory import (
+    check_directory,
+    discard_zeros,
+    journal_errors,
+    locked,
+)
 from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected, WrongDirectory
 from autograder.services.store.host import ReplicaHost
 from autograder.services.store.identity import Identity, format_peers
@@ -121,14 +127,8 @@ def serve(
         check_directory(directory, identity, new_addresses)
         if not folder.is_absolute():
             claim_location(directory, identity)
-        host, port = peers[name]
-        listener = open_listener(format_address(host, port))
-        if grpc is not None:
-            open_listener(grpc).close()  # gives a clearer error than gRPC does
-        click.echo(f"{name} listens on {format_address(host, port)}")
-        if not is_loopback(host):
-            warning = "There is no authentication: anyone who can reach this port has full access."
-            click.echo(warning, err=True)
+        discard_zeros(directory)
+        listener = _listen(name, peers[name], grpc)
 
         async def run_server() -> None:
             with _directory_errors(directory, advice), journal_errors(directory):
@@ -149,6 +149,18 @@ def lock_directory(folder: Path, name: str) -> ExitStack:
     with input_errors(DirectoryRejected):
         held.enter_context(locked(folder / name))
     return held
+
+
+def _listen(name: str, address: Address, grpc: str | None) -> socket.socket:
+    host, port = address
+    listener = open_listener(format_address(host, port))
+    if grpc is not None:
+        open_listener(grpc).close()  # gives a clearer error than gRPC does
+    click.echo(f"{name} listens on {format_address(host, port)}")
+    if not is_loopback(host):
+        warning = "There is no authentication: anyone who can reach this port has full access."
+        click.echo(warning, err=True)
+    return listener
 
 
 def _configure_logging() -> None:

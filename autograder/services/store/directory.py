@@ -81,7 +81,7 @@ def check_directory(directory: Path, requested: Identity, new_addresses: bool = 
     records = []
     if is_format_1 or data.startswith(b"#raft-journal"):  # a solution may have a format of its own
         with journal_errors(directory):
-            records = journal_module().parse(data).records
+            records = journal_module().parse(_without_zeros(data)).records
     if stored is None:
         journal_format_1.check_adoption(records, requested, directory)
     if is_format_1:  # its writers did not maintain the watermark
@@ -91,3 +91,21 @@ def check_directory(directory: Path, requested: Identity, new_addresses: bool = 
         )
     else:
         check_watermark(directory, data)
+
+
+def discard_zeros(directory: Path) -> None:
+    """Remove the zeros that a power loss left at the end of the journal of a checked directory.
+
+    The journal expects them only in its last record, but group commit leaves several records unsynced.
+    `check_directory` has found that the zeros are beyond the watermark.
+    """
+    path = directory / JOURNAL
+    data = path.read_bytes() if path.exists() else b""
+    if zeros := len(data) - len(written := _without_zeros(data)):
+        log.info("discarding %d zeros at the end of %s", zeros, JOURNAL)
+        os.truncate(path, len(written))
+
+
+def _without_zeros(data: bytes) -> bytes:
+    has_header = data.startswith(b"#raft-journal") and b"\n" in data
+    return data.rstrip(b"\0") if has_header and data.endswith(b"\0\0") else data

@@ -17,11 +17,13 @@ import msgspec
 from autograder.base.atomic_files import is_unfinished
 from autograder.services.store.admission import GREETINGS, Membership, admit
 from autograder.services.store.directory import STORE_FILES
+from autograder.services.store.group_commit import GroupCommit
 from autograder.services.store.identity import Identity, read_identity, write_identity
 from autograder.services.store.limits import MAX_STRING, check_sizes
+from autograder.services.store.status import StatusOk
 from autograder.services.store.watermark import Watermark
 from labs.node import Disk, MalformedRequest, Message, Node, Unavailable, messages
-from labs.node.disk import DiskAnswer, DiskOperation, FolderDisk
+from labs.node.disk import DiskAnswer, DiskOperation, FolderDisk, sync_path
 from labs.node.hosts.tcp import TcpHost
 
 REWRITE_PAUSE = 0.5  # seconds after a disk error during which no file is created
@@ -41,6 +43,7 @@ class DiskFailed(Message):
 
 
 _OWN_MESSAGES = messages.type_name(DiskFailed), *GREETINGS
+_ERROR_REPORTS = messages.type_name(DiskFailed), messages.type_name(StatusOk)
 
 
 class _Strings(msgspec.Struct):
@@ -50,6 +53,9 @@ class _Strings(msgspec.Struct):
 
 class ReplicaHost(TcpHost):
     """The host that runs one server of a group on its data directory.
+
+    Concurrent commands share an fsync (see `group_commit`). The first message after a postponed fsync
+    schedules it for the next turn of the event loop, and all messages wait for it, in order.
 
     While the disk is failing, the server's requests are dropped. A leader therefore stops sending
     heartbeats, and the others elect a new one. Raft tolerates lost messages, so this is safe for any
@@ -70,6 +76,8 @@ class ReplicaHost(TcpHost):
         self._failed_at = 0.0
         self._files = FolderDisk(directory)
         self._watermark = Watermark(directory)
+        self._group_commit = GroupCommit(self._perform_now, directory)
+        self._held: list[bytes] = []  # messages that wait for `commit`
         self._bulk_sent: dict[str, tuple[str, float]] = {}  # type and time, for each silent peer
         self._membership: Membership | None = None  # once the node exists
         self._stop: Callable[[], object] = lambda: None
@@ -80,6 +88,8 @@ class ReplicaHost(TcpHost):
         """See `TcpHost.run`. Raise `WrongDirectory` if a peer knows the server with other data."""
         assert listener is not None
         await admit(self.identity, self.directory, listener)
+        for name in self.disk.names():  # the last process may have been killed before a commit
+            sync_path(self.directory / name)
         serving = asyncio.ensure_future(super().run(cls, options, listener))
         self._stop = serving.cancel
         try:
@@ -102,12 +112,14 @@ class ReplicaHost(TcpHost):
         if operation.verb == "create" and self._failure is not None and is_early:
             raise OSError(*self._failure.args)
         try:
-            self._watermark.before(operation)
-            answer = self._files.perform(operation)
+            return self._group_commit.perform(operation)
         except OSError as error:
-            self._failure, self._failed_at = OSError(*error.args), time.monotonic()
-            self.disk_error = f"{error.strerror} ({self.directory / operation.name})"
+            self._note_failure(error, operation.name)
             raise
+
+    def _perform_now(self, operation: DiskOperation) -> DiskAnswer:
+        self._watermark.before(operation)
+        answer = self._files.perform(operation)
         if not answer.missing:
             self._watermark.after(operation)
             if operation.verb == "fsync":
@@ -117,6 +129,24 @@ class ReplicaHost(TcpHost):
             name for name in answer.names if name not in STORE_FILES and not is_unfinished(name)
         ]
         return answer
+
+    def _note_failure(self, error: OSError, name: str = "") -> None:
+        self._failure, self._failed_at = OSError(*error.args), time.monotonic()
+        self.disk_error = f"{error.strerror} ({self.directory / name})"
+
+    def commit(self) -> None:
+        """Perform the postponed fsync, and send the messages that waited for it.
+
+        If it fails, only the reports of the error are sent. The next message or write tries again.
+        """
+        held, self._held = self._held, []
+        try:
+            self._group_commit.commit()
+        except OSError as error:
+            self._note_failure(error)
+            held = [line for line in held if _type_of(line) in _ERROR_REPORTS]
+        for line in held:
+            super().transmit(line)
 
     def report(self, problem: BaseException) -> None:
         """Log an error, unless it only repeats the disk error."""
@@ -195,7 +225,13 @@ class ReplicaHost(TcpHost):
                 if self.is_failing:
                     return
                 self._bulk_sent[envelope.dest] = header.type, time.monotonic()
-        super().transmit(line)
+        if self._held:
+            self._held.append(line)
+        elif self._group_commit.is_pending:
+            self._held = [line]
+            asyncio.get_running_loop().call_soon(self.commit)  # after the handlers that are ready
+        else:
+            super().transmit(line)
 
     def should_drop(self, peer: str, request: object) -> bool:
         """Return whether to drop a request because the peer has not answered a recent large one.
@@ -206,6 +242,10 @@ class ReplicaHost(TcpHost):
             return False
         kind, sent_at = self._bulk_sent[peer]
         return kind == messages.type_name(type(request)) and time.monotonic() < sent_at + BULK_PAUSE
+
+
+def _type_of(line: bytes) -> str:
+    return messages.decode_header(messages.decode_envelope(line).body).type
 
 
 def host_of(node: Node) -> ReplicaHost | None:

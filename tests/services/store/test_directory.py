@@ -15,14 +15,14 @@ from msgspec.structs import replace
 from autograder.cli.runtime import InputError
 from autograder.cli.store.serve import lock_directory
 from autograder.services.store import identity, watermark
-from autograder.services.store.directory import RECOVERING, check_directory, locked
+from autograder.services.store.directory import RECOVERING, check_directory, discard_zeros, locked
 from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
 from autograder.services.store.host import ReplicaHost
 from autograder.services.store.identity import Identity, write_identity
 from autograder.services.store.journal import JOURNAL
 from autograder.services.store.recovery import Copy, RecoveryFailed, install, safe_source
 from autograder.services.store.status import StatusOk
-from labs.node import Disk, Unavailable, messages
+from labs.node import Unavailable, messages
 from labs.node.disk import DiskAnswer, DiskOperation
 from tests.services.store.test_faults import MIB, Get, Put, PutOk
 from tests.services.store.test_journal import (
@@ -43,11 +43,13 @@ N1 = Identity("n1", PEERS, sharded=False)
 def directory(tmp_path: Path) -> Path:
     """The directory of n1, with a snapshot and appended records."""
     path = tmp_path / "n1"
-    opened = journal.Journal(ReplicaHost(N1, path).disk)
+    host = ReplicaHost(N1, path)
+    opened = journal.Journal(host.disk)
     opened.append({"term": 1, "vote": "n2"})
     opened.replace(SNAPSHOT)
     for record in APPENDED:
         opened.append(record)
+    host.commit()
     write_identity(path, N1)
     check_directory(path, N1)
     return path
@@ -82,15 +84,17 @@ def test_zeros_in_a_synced_record_are_not_a_torn_tail(directory: Path) -> None:
 
 
 @pytest.mark.slow
-def test_no_power_loss_makes_a_directory_look_damaged(directory: Path, tmp_path: Path) -> None:
-    host, after_loss = ReplicaHost(N1, directory), tmp_path / "after"
+def test_no_power_loss_makes_a_directory_look_damaged(
+    directory: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    perform_now, after_loss = ReplicaHost._perform_now, tmp_path / "after"
     after_loss.mkdir()
     synced = (directory / JOURNAL).read_bytes()
     watermarks = {(directory / watermark.FILE).read_bytes()}  # never synced, so any may survive
 
-    def perform(operation: DiskOperation) -> DiskAnswer:
+    def perform(host: ReplicaHost, operation: DiskOperation) -> DiskAnswer:
         nonlocal synced
-        answer = host.disk._perform(operation)
+        answer = perform_now(host, operation)
         now = files(directory)
         if watermark.FILE in now:
             watermarks.add(now[watermark.FILE])
@@ -107,9 +111,12 @@ def test_no_power_loss_makes_a_directory_look_damaged(directory: Path, tmp_path:
             (after_loss / JOURNAL).write_bytes(surviving)
             (after_loss / watermark.FILE).write_bytes(mark)
             check_directory(after_loss, N1)
+            discard_zeros(after_loss)
+            journal.parse((after_loss / JOURNAL).read_bytes())
         return answer
 
-    opened = journal.Journal(Disk(perform))
+    monkeypatch.setattr(ReplicaHost, "_perform_now", perform)
+    opened = journal.Journal(ReplicaHost(N1, directory).disk)
     for _ in range(2):
         for record in APPENDED:
             opened.append(record)

@@ -246,6 +246,11 @@ def test_a_torn_tail_is_repaired_and_logged(group: Group) -> None:
     log = group.kill("n1")
     assert "discarding an incomplete last record" in log
     assert "9 bytes that had been synced" in log
+    with path.open("ab") as file:  # several records, of which only the start reached the disk
+        file.write(b'\n#40 0123abcd\n{"after"'.ljust(200, b"\0"))
+    group.start(("n1",))
+    assert group.get("kept") == "yes"
+    assert "zeros at the end of raft.journal" in group.kill("n1")
 
 
 def test_a_directory_remembers_its_group_and_mode(group: Group) -> None:
