@@ -12,6 +12,7 @@ The docstring of `Disk`, below, lists the guarantees.
 from __future__ import annotations
 
 import errno
+import functools
 import os
 import weakref
 from collections.abc import Callable
@@ -304,6 +305,7 @@ class FolderDisk:
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
+        self._path = functools.lru_cache(folder.joinpath)  # joining is slow next to a small write
         self._locks: dict[str, int] = {}  # descriptors of locked files, by name
         weakref.finalize(self, _close_all, self._locks)
 
@@ -320,12 +322,14 @@ class FolderDisk:
 
     def _write(self, operation: DiskOperation) -> DiskAnswer:
         mode = "wb" if operation.verb == "create" else "ab"
-        with (self._folder / operation.name).open(mode) as file:
-            file.write(operation.data)
+        with self._path(operation.name).open(mode, buffering=0) as file:
+            rest = memoryview(operation.data)
+            while rest:  # a nearly full disk takes only a part, and then raises an error
+                rest = rest[file.write(rest) :]
         return DiskAnswer()
 
     def _sync(self, operation: DiskOperation) -> DiskAnswer:
-        sync_path(self._folder / operation.name)
+        sync_path(self._path(operation.name))
         return DiskAnswer()
 
     def _replace(self, operation: DiskOperation) -> DiskAnswer:

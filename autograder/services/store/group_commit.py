@@ -73,10 +73,9 @@ class GroupCommit:
         if not self.is_pending:
             return
         assert self._file is not None
-        path = self._directory / self._file
         try:
             if self._has_failed:
-                os.truncate(path, self._synced_size)
+                os.truncate(self._directory / self._file, self._synced_size)
                 for append in self._appends:
                     self._perform(append)
             if self._perform(DiskOperation("fsync", self._file)).missing:
@@ -84,7 +83,7 @@ class GroupCommit:
         except OSError:
             self._has_failed = True
             with suppress(OSError):  # or a restarted server could read lost data from the cache
-                os.truncate(path, self._synced_size)
+                os.truncate(self._directory / self._file, self._synced_size)
             raise
         self._synced_size += sum(len(append.data) for append in self._appends)
         self._appends = []

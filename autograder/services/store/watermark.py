@@ -64,6 +64,7 @@ class Watermark:
 
     def __init__(self, directory: Path) -> None:
         self._directory = directory
+        self._journal, self._file = directory / JOURNAL, directory / FILE
         self._length = self._checksum = 0
         self._pending: int | None = None  # length of the last append, until it is covered
         self._data_synced = self._name_synced = False
@@ -95,10 +96,10 @@ class Watermark:
 
     def advance(self, last_append: int = 0) -> None:
         """Record the whole current journal as durable. It must already have been synced."""
-        with (self._directory / JOURNAL).open("rb") as journal:
+        with self._journal.open("rb", buffering=0) as journal:
             journal.seek(self._length)
             data = journal.read()
         self._length, self._checksum = self._length + len(data), crc32(data, self._checksum)
         text = b"1 %016d %016d %08x" % (self._length, last_append, self._checksum)
-        with open(os.open(self._directory / FILE, os.O_WRONLY | os.O_CREAT, 0o666), "wb") as file:
+        with open(os.open(self._file, os.O_WRONLY | os.O_CREAT, 0o666), "wb", buffering=0) as file:
             file.write(b"%s %08x\n" % (text, crc32(text)))
