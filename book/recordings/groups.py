@@ -68,6 +68,7 @@ async def course_store(
     assert isinstance(host, TcpHost)
     names = [f"{name}_{node.random.getrandbits(16):04x}" for name in NAMES]  # new to `node`
     with TemporaryDirectory(dir=parent) as folder, running(root, Path(folder), names) as servers:
+        servers.group_commit = False  # the chapter compares the solution's own fsyncs with etcd's
         direct = servers.addresses
         routed = {name: (LOOPBACK, route(port)) for name, (_, port) in direct.items()}
         for name in names:

@@ -19,7 +19,7 @@ from autograder.base.verdict import Verdict
 from autograder.cli.kv.options import load_errors
 from autograder.cli.options import Number, Output, option_with_default
 from autograder.cli.runtime import RunError, interruptible
-from autograder.cli.store.options import root_option, store_dir
+from autograder.cli.store.options import group_commit_option, root_option, store_dir
 from autograder.services.store.client import find_leader, run_client
 from autograder.services.store.demo import (
     GROUP_NAMES,
@@ -65,6 +65,7 @@ _SHARD_SYMBOL = "\N{BLACK SQUARE} "
     type=Output(),
     help="Write all operations and kills to this file, for `autograder check`.",
 )
+@group_commit_option
 def demo(
     root: Path | None,
     seconds: float,
@@ -72,6 +73,7 @@ def demo(
     groups: int,
     clients: int | None = None,
     history: Path | None = None,
+    group_commit: bool = True,
 ) -> None:
     """Sell train seats on three servers while killing their leader.
 
@@ -98,6 +100,7 @@ def demo(
             own_ports = [*islice(ports, len(members))]
             group = running(root.absolute(), Path(directory), members, number > 0, own_ports)
             servers.append(stack.enter_context(group))
+            servers[-1].group_commit = group_commit
         scenario = (
             ShardedDemo(servers, solution, clients or 0)
             if isinstance(solution, ShardedSolution)

@@ -58,6 +58,12 @@ id_option = click.option("--id", "name", required=True, help="This server's name
 folder_option = directory_option(
     "--folder", "store-data", "The server keeps its data in FOLDER/ID."
 )
+group_commit_option = click.option(
+    "--group-commit/--no-group-commit",
+    default=True,
+    show_default=True,
+    help="Let concurrent operations share an fsync, or perform each fsync of the solution at once.",
+)
 new_addresses_option = click.option(
     "--new-addresses",
     is_flag=True,

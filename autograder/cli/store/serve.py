@@ -23,6 +23,7 @@ from autograder.cli.runtime import InputError, RunError, input_errors, open_list
 from autograder.cli.store.options import (
     check_member,
     folder_option,
+    group_commit_option,
     id_option,
     new_addresses_option,
     peers_option,
@@ -85,6 +86,7 @@ _KEEP_FILES = (
     MAX_DATA,
     "Refuse a put that would make the group's snapshot larger than this many bytes.",
 )
+@group_commit_option
 def serve(
     root: Path | None,
     peers: dict[str, Address],
@@ -95,6 +97,7 @@ def serve(
     sharded: bool,
     new_addresses: bool = False,
     max_data: int = MAX_DATA,
+    group_commit: bool = True,
 ) -> None:
     """Run one server of a group until Ctrl-C or SIGTERM.
 
@@ -109,7 +112,7 @@ def serve(
     if sharded and grpc is not None:
         raise InputError("--grpc cannot be used with --sharded, because a group has only some keys")
     identity, directory = Identity(name, peers, sharded), folder / name
-    tcp = ReplicaHost(identity, directory.absolute())
+    tcp = ReplicaHost(identity, directory.absolute(), group_commit)
     root = store_dir(root, sharded)
     with load_errors():
         use_installed_journal()

@@ -45,6 +45,7 @@ class Servers:
         chosen = zip(names, ports or free_ports(len(names)), strict=True)
         self.addresses: dict[str, Address] = {name: (LOOPBACK, port) for name, port in chosen}
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.group_commit = True  # for the servers that start from now on
         self._root = root
         self._folder = folder
         self._serve = ["store", "serve", *(["--sharded"] if sharded else [])]
@@ -53,6 +54,8 @@ class Servers:
         """Start or restart a server."""
         peers = ",".join(server_specs(self.addresses))
         options = ["--peers", peers, "--folder", str(self._folder), "--root", str(self._root)]
+        if not self.group_commit:
+            options.append("--no-group-commit")
         with (self._folder / f"{name}.log").open("ab") as log:
             self.processes[name] = subprocess.Popen(
                 [sys.executable, "-m", "autograder", *self._serve, "--id", name, *options],

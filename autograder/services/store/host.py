@@ -65,7 +65,7 @@ class ReplicaHost(TcpHost):
     Messages to and from a peer are also dropped until `admission` has checked both directories.
     """
 
-    def __init__(self, identity: Identity, directory: Path) -> None:
+    def __init__(self, identity: Identity, directory: Path, group_commit: bool = True) -> None:
         super().__init__(identity.name, identity.peers)
         self.identity = identity
         self.directory = directory
@@ -77,6 +77,7 @@ class ReplicaHost(TcpHost):
         self._files = FolderDisk(directory)
         self._watermark = Watermark(directory)
         self._group_commit = GroupCommit(self._perform_now, directory)
+        self._execute = self._group_commit.perform if group_commit else self._perform_now
         self._held: list[bytes] = []  # messages that wait for `commit`
         self._bulk_sent: dict[str, tuple[str, float]] = {}  # type and time, for each silent peer
         self._membership: Membership | None = None  # once the node exists
@@ -112,7 +113,7 @@ class ReplicaHost(TcpHost):
         if operation.verb == "create" and self._failure is not None and is_early:
             raise OSError(*self._failure.args)
         try:
-            return self._group_commit.perform(operation)
+            return self._execute(operation)
         except OSError as error:
             self._note_failure(error, operation.name)
             raise

@@ -45,7 +45,8 @@ def test_course_store_is_measured_through_the_relay(tmp_path: Path) -> None:
                 return await benchmark.measure(node, store, 2, 0.2)
 
     row = asyncio.run(run_client({}, measure))
-    assert min(row["operations"], row["leader_fsyncs"], row["follower_fsyncs"]) > 0
+    assert row["leader_fsyncs"] >= row["operations"] > 0
+    assert row["follower_fsyncs"] > 0
 
 
 @pytest.mark.skipif(shutil.which("etcd") is None, reason="there is no etcd here")

@@ -39,14 +39,14 @@ def test_performance_spans_the_first_invocation_and_the_last_response() -> None:
 
 
 def test_load_reports_its_speed_and_the_fsyncs_of_each_server() -> None:
-    result = command("store", "demo", *SHORT)
+    result = command("store", "demo", *SHORT, "--no-group-commit")
     assert result.returncode == 0, result.stdout + result.stderr
     assert re.search(r"Throughput: [1-9].* per second\nLatency: median .* ms\n", result.stdout)
     line = re.search(r"fsync for (\d+) operations: (.*)", result.stdout.replace(",", ""))
     assert line
     fsyncs = [int(count) for count in line[2].split()[1::2]]
     assert len(fsyncs) == 3
-    assert min(int(line[1]), sum(fsyncs)) > 0
+    assert sum(fsyncs) >= int(line[1]) > 0  # the reference's leader syncs every operation
 
 
 @pytest.mark.nightly
