@@ -3,137 +3,207 @@
 Each name that the code defines is replaced by the order of its first appearance. Names that it
 only uses, such as `len` or `asyncio.sleep`, are kept. Equal digests therefore mean equal syntax
 trees after renaming. This is not a measure of similarity: one changed constant changes the digest.
+
+A file is digested both alone and with its author's other files, which define more names. Traversing
+a tree is the expensive part, so `parse` does it once, and `digest` only resolves the distinct names.
 """
 
 from __future__ import annotations
 
 import ast
+import functools
 import hashlib
+import marshal
 import warnings
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import Any
 
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)
 _COMPREHENSIONS = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
-_Scope = dict[str, int | None]  # a scope's names, numbered when they first appear
+_BLOCKS = frozenset(
+    {*_FUNCTIONS, *_COMPREHENSIONS, ast.ClassDef}
+)  # nodes that bind their own names
+_STATEMENTS = frozenset(kind.__name__ for kind in ast.stmt.__subclasses__())
+_NAME_FIELDS = ("id", "name", "arg", "asname", "rest", "attr")
+# The kinds of nodes that have names, and the fields that hold them.
+_NAMED: dict[type[ast.AST], list[str]] = {ast.Global: ["names"], ast.Nonlocal: ["names"]} | {
+    kind: names
+    for kind in vars(ast).values()
+    if (names := [name for name in _NAME_FIELDS if name in getattr(kind, "_fields", ())])
+}
+
+# All modules share these scopes. Attributes and keyword arguments have one each, because the types
+# of their objects are unknown. A function's or comprehension's scope is a unique object.
+_SHARED_SCOPES = _GLOBALS, _MEMBERS, _KEYWORDS = "globals", "members", "keywords"
+_Scope = object
+_Scopes = tuple[_Scope, ...]  # the scopes in which to look for a name, from the innermost
+_Reference = tuple[str, _Scopes]
+_FIXED_SCOPES: dict[type, _Scopes] = {ast.Attribute: (_MEMBERS,), ast.keyword: (_KEYWORDS,)}
 
 
-def parse(source: bytes) -> ast.Module | None:
-    """Return a file's syntax tree, or None if it is not valid Python."""
+@dataclass(frozen=True)
+class Module:
+    """A syntax tree, separated into its shape and its names.
+
+    Attributes:
+        shape: The hash of the tree in which each name is replaced by its index in `references`.
+        references: The distinct pairs of a name and the scopes that may define it.
+        defined: The names that each scope binds, except by import.
+        statements: The number of statements of each kind.
+    """
+
+    shape: bytes
+    references: list[_Reference]
+    defined: dict[_Scope, set[str]]
+    statements: Counter[object]
+
+
+def parse(source: bytes) -> Module | None:
+    """Return a file's module, or None if it is not valid Python."""
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # such as invalid escape sequences
-            return ast.parse(source)
+            tree = ast.parse(source)
     except (SyntaxError, ValueError, RecursionError, MemoryError):
         return None
+    return _Traversal().run(tree)
 
 
-def added_statements(tree: ast.Module, stub: ast.Module | None) -> int:
-    """Count the statements that a file has beyond its stub's statements of the same kind."""
-    return (_count_statements(tree) - _count_statements(stub)).total()
-
-
-def _count_statements(tree: ast.Module | None) -> Counter[type]:
-    nodes = ast.walk(tree) if tree else ()
-    return Counter(type(n) for n in nodes if isinstance(n, ast.stmt) and not _is_docstring(n))
-
-
-def digest(trees: Sequence[ast.Module]) -> str:
+def digest(modules: Sequence[Module]) -> bytes:
     """Return the digest of modules that may use each other's names."""
-    sha = hashlib.sha256()
-    for token in _Tokenizer(trees).tokens():
-        sha.update(f"{len(token)}:{token}".encode(errors="backslashreplace"))
-    return sha.hexdigest()
-
-
-class _Tokenizer:
-    """A traversal of syntax trees that numbers the defined names.
-
-    Attributes and keyword arguments share one numbering each, because their types are unknown.
-    """
-
-    def __init__(self, trees: Sequence[ast.Module]) -> None:
-        self._trees = trees
-        nodes = [node for tree in trees for node in ast.walk(tree)]
-        members = {
-            name for node in nodes if isinstance(node, ast.ClassDef) for name in _defined_in(node)
-        }
-        members |= {
-            n.attr for n in nodes if isinstance(n, ast.Attribute) and isinstance(n.ctx, ast.Store)
-        }
-        parameters = {node.arg for node in nodes if isinstance(node, ast.arg)}
-        self._globals: _Scope = {name: None for tree in trees for name in _defined_in(tree)}
-        self._members: _Scope = {name: None for name in members if not name.startswith("__")}
-        self._keywords: _Scope = dict.fromkeys(members | parameters)
-        self._count = 0
-
-    def tokens(self) -> Iterator[str]:
-        """Yield the tokens in preorder, without recursion, since a tree can be very deep."""
-        stack: list[tuple[object, tuple[_Scope, ...]]] = [(list(self._trees), (self._globals,))]
-        while stack:
-            item, scopes = stack.pop()
-            if isinstance(item, list):
-                children = [child for child in item if not _is_docstring(child)]
-                yield f"[{len(children)}"
-                stack += [(child, scopes) for child in reversed(children)]
-            elif isinstance(item, ast.AST):
-                yield type(item).__name__
-                stack += reversed(list(self._fields(item, scopes)))
+    shared: dict[_Scope, set[str]] = {
+        scope: {name for module in modules for name in module.defined[scope]}
+        for scope in _SHARED_SCOPES
+    }
+    numbers: dict[tuple[_Scope, str], int] = {}
+    tokens: list[object] = []
+    for module in modules:
+        defined = module.defined | shared
+        tokens.append(module.shape)
+        for name, scopes in module.references:
+            for scope in scopes:
+                if name in defined[scope]:
+                    tokens.append(numbers.setdefault((scope, name), len(numbers)))
+                    break
             else:
-                yield hex(item) if type(item) is int else repr(item)  # `repr` rejects huge integers
-
-    def _fields(
-        self, node: ast.AST, scopes: tuple[_Scope, ...]
-    ) -> Iterator[tuple[object, tuple[_Scope, ...]]]:
-        """Yield each field of a node with its names replaced, and the scopes that apply to it."""
-        inner = scopes
-        if isinstance(node, _FUNCTIONS + _COMPREHENSIONS):
-            outer = [scope for scope in scopes if scope is not self._members]
-            inner = (dict.fromkeys(_defined_in(node)), *outer)
-        elif isinstance(node, ast.ClassDef):
-            inner = (self._members, *scopes)
-        for field, value in ast.iter_fields(node):
-            if isinstance(node, ast.Attribute) and field == "attr":
-                value = self._number(value, (self._members,))
-            elif isinstance(node, ast.keyword) and field == "arg":
-                value = self._number(value, (self._keywords,))
-            elif isinstance(node, ast.Global | ast.Nonlocal):
-                value = [self._number(name, scopes) for name in value]
-            elif field in ("id", "name", "arg", "asname", "rest") and isinstance(value, str):
-                value = self._number(value, scopes)
-            if field != "kind":  # the `u` prefix of a string
-                yield value, inner
-
-    def _number(self, name: str, scopes: tuple[_Scope, ...]) -> str | int | None:
-        """Return a defined name's number, or any other name unchanged."""
-        for scope in scopes:
-            if name in scope:
-                if scope[name] is None:
-                    self._count += 1
-                    scope[name] = self._count
-                return scope[name]
-        return name
+                tokens.append(name)
+    return _hash(tokens)
 
 
-def _defined_in(scope: ast.AST) -> set[str]:
-    """Return the names that a module, class, function or comprehension binds, except by import."""
-    names: set[str] = set()
-    shared: set[str] = set()
-    pending = list(ast.iter_child_nodes(scope))
-    while pending:
-        node = pending.pop()
+def _hash(tokens: list[object]) -> bytes:
+    # `repr` rejects huge integers. From version 3 on, `marshal` depends on the identity of objects.
+    return hashlib.sha256(marshal.dumps(tokens, 2)).digest()
+
+
+@dataclass
+class _Block:
+    """The code of a module, class, function or comprehension, without the blocks inside it."""
+
+    items: list[Any]  # nodes, lists of nodes and plain values
+    scopes: _Scopes
+    bound: set[str] = field(default_factory=set)
+    declared: set[str] = field(default_factory=set)  # as global or nonlocal
+
+
+class _Traversal:
+    """One pass over a syntax tree, which overwrites its names and returns a `Module`."""
+
+    def __init__(self) -> None:
+        self._tokens: list[object] = []
+        self._references: dict[_Reference, int] = {}
+        self._defined: dict[_Scope, set[str]] = {scope: set() for scope in _SHARED_SCOPES}
+        self._blocks: list[_Block] = []
+
+    def run(self, tree: ast.Module) -> Module:
+        """Traverse the tree block by block, without recursion, since it can be very deep."""
+        self._blocks.append(_Block([tree], (_GLOBALS,)))
+        for block in self._blocks:  # the list grows meanwhile
+            self._add_tokens(block)
+            self._defined.setdefault(block.scopes[0], set()).update(block.bound - block.declared)
+        members = self._defined[_MEMBERS]
+        self._defined[_KEYWORDS] |= members
+        self._defined[_MEMBERS] = {name for name in members if not name.startswith("__")}
+        statements = Counter(filter(_STATEMENTS.__contains__, self._tokens))
+        return Module(_hash(self._tokens), [*self._references], self._defined, statements)
+
+    def _add_tokens(self, block: _Block) -> None:
+        """Add a block's tokens in breadth-first order, and queue the blocks inside it."""
+        tokens, queue = self._tokens, block.items
+        for item in queue:
+            kind: Any = type(item)
+            if kind is list:
+                children = _without_docstrings(item)
+                tokens.append(len(children))
+                queue += children
+            elif isinstance(item, ast.AST):
+                tokens.append(kind.__name__)
+                if kind in _NAMED:
+                    self._record_bindings(item, block)
+                    self._replace_names(item, block.scopes)
+                target = self._open_block(item, block.scopes) if kind in _BLOCKS else queue
+                for name in _fields(kind):
+                    target.append(getattr(item, name))
+            else:
+                tokens.append((item,))  # a tuple differs from a length and from a node's kind
+
+    def _open_block(self, node: ast.AST, outer: _Scopes) -> list[Any]:
+        """Queue the block of a class, function or comprehension, and return its list of items."""
+        if isinstance(node, ast.ClassDef):
+            scopes: _Scopes = (_MEMBERS, *outer)
+        else:
+            scopes = (object(), *(scope for scope in outer if scope != _MEMBERS))
+        self._blocks.append(_Block([], scopes))
+        return self._blocks[-1].items
+
+    def _record_bindings(self, node: ast.AST, block: _Block) -> None:
         match node:
-            case ast.Name(name, ast.Store()) | ast.arg(name) | ast.alias(asname=str(name)):
-                names.add(name)
-            case ast.FunctionDef(name) | ast.AsyncFunctionDef(name) | ast.ClassDef(name):
-                names.add(name)
-            case ast.ExceptHandler(name=str(name)) | ast.MatchAs(name=str(name)):
-                names.add(name)
-            case ast.Global(declared) | ast.Nonlocal(declared):
-                shared.update(declared)
-        if not isinstance(node, (*_FUNCTIONS, *_COMPREHENSIONS, ast.ClassDef)):
-            pending += ast.iter_child_nodes(node)
-    return names - shared
+            case ast.Name():
+                if isinstance(node.ctx, ast.Store):
+                    block.bound.add(node.id)
+            case ast.Attribute():
+                if isinstance(node.ctx, ast.Store):
+                    self._defined[_MEMBERS].add(node.attr)
+            case ast.arg(name):
+                block.bound.add(name)
+                self._defined[_KEYWORDS].add(name)
+            case (
+                ast.FunctionDef(name)
+                | ast.AsyncFunctionDef(name)
+                | ast.ClassDef(name)
+                | ast.alias(asname=str(name))
+                | ast.ExceptHandler(name=str(name))
+                | ast.MatchAs(name=str(name))
+            ):
+                block.bound.add(name)
+            case ast.Global(names) | ast.Nonlocal(names):
+                block.declared.update(names)
+
+    def _replace_names(self, node: ast.AST, scopes: _Scopes) -> None:
+        """Replace each of a node's names by the index of its reference."""
+        scopes = _FIXED_SCOPES.get(type(node), scopes)
+        for name in _NAMED[type(node)]:
+            value = getattr(node, name)
+            if isinstance(value, str):
+                setattr(node, name, self._refer(value, scopes))
+            elif isinstance(value, list):
+                setattr(node, name, [self._refer(each, scopes) for each in value])
+
+    def _refer(self, name: str, scopes: _Scopes) -> int:
+        return self._references.setdefault((name, scopes), len(self._references))
+
+
+@functools.cache
+def _fields(kind: type[ast.AST]) -> list[str]:
+    """Return the fields to compare. `kind` is the `u` of a string, and `ctx` follows from the tree."""
+    return [name for name in kind._fields if name not in ("kind", "ctx")]
+
+
+def _without_docstrings(items: list[Any]) -> list[Any]:
+    if items and isinstance(items[0], ast.stmt):
+        return [item for item in items if not _is_docstring(item)]
+    return items
 
 
 def _is_docstring(node: object) -> bool:

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+import functools
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from autograder.course.similarity.canonical import added_statements, digest, parse
+from autograder.course.similarity.canonical import digest, parse
 from autograder.grading.source_text import handout_text
 
 MIN_STATEMENTS = 5  # code that adds fewer statements to its stub is not compared
 _ALL_FILES = ""  # in place of a file name
+_Key = tuple[str, bytes]  # a file name and a digest
 
 
 @dataclass(frozen=True)
@@ -36,22 +38,23 @@ class CopyFinder:
 
     def __init__(self) -> None:
         self.unparsed: list[str] = []
-        self._authors: dict[tuple[str, str], list[str]] = defaultdict(list)  # by file and digest
-        self._sizes: dict[tuple[str, str], int] = {}
+        self._authors: dict[_Key, list[str]] = defaultdict(list)
+        self._sizes: dict[_Key, int] = {}
+        self._stub_statements = functools.cache(_stub_statements)
 
     def add(self, author: str, files: Mapping[str, bytes]) -> None:
         """Index the files that an author has edited."""
         parsed = {file: parse(files[file]) for file in sorted(files)}
-        self.unparsed += [f"{author}: {file}" for file, tree in parsed.items() if tree is None]
-        trees = {file: tree for file, tree in parsed.items() if tree is not None}
-        sizes = {f: added_statements(tree, parse(handout_text(f))) for f, tree in trees.items()}
-        for file, tree in trees.items():
-            self._index(author, (file, digest([tree])), sizes[file])
-        if len(trees) == len(files):
-            whole = digest([tree for file, tree in trees.items() if sizes[file]])
+        self.unparsed += [f"{author}: {file}" for file, module in parsed.items() if module is None]
+        modules = {file: module for file, module in parsed.items() if module is not None}
+        sizes = {f: (m.statements - self._stub_statements(f)).total() for f, m in modules.items()}
+        for file, module in modules.items():
+            self._index(author, (file, digest([module])), sizes[file])
+        if len(modules) == len(files):
+            whole = digest([module for file, module in modules.items() if sizes[file]])
             self._index(author, (_ALL_FILES, whole), sum(sizes.values()))
 
-    def _index(self, author: str, key: tuple[str, str], size: int) -> None:
+    def _index(self, author: str, key: _Key, size: int) -> None:
         if size >= MIN_STATEMENTS:
             self._authors[key].append(author)
             self._sizes[key] = size
@@ -70,3 +73,8 @@ class CopyFinder:
                 yield Copies(members, [], sizes[_ALL_FILES])
             else:
                 yield Copies(members, sorted(sizes), sum(sizes.values()))
+
+
+def _stub_statements(file: str) -> Counter[object]:
+    stub = parse(handout_text(file))
+    return stub.statements if stub else Counter()

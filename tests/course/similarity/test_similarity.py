@@ -14,10 +14,11 @@ from click.testing import CliRunner
 from autograder.base.catalog import GIVEN, LABS, REPOSITORY
 from autograder.cli.similarity import similarity_command
 from autograder.course.similarity.canonical import digest, parse
-from autograder.course.similarity.copies import CopyFinder
+from autograder.course.similarity.copies import Copies, CopyFinder
 from tests.course.classes import SOLVED
 from tests.course.lms.imports import run_import
 from tests.helpers import write_root
+from tests.line_counts import lines_executed
 
 STUB = (GIVEN / "lock" / "lock.py").read_text()
 OWN = SOLVED.replace("POLL = 0.02", "POLL = 0.03")
@@ -50,8 +51,10 @@ def groups(directory: Path = EXPORT) -> set[tuple[str, ...]]:
     return set(map(tuple, members.values()))
 
 
-def digest_of(source: str) -> str:
-    return digest([ast.parse(source)])
+def digest_of(source: str) -> bytes:
+    module = parse(source.encode())
+    assert module is not None
+    return digest([module])
 
 
 def test_disguised_copies_match_but_stubs_do_not() -> None:
@@ -106,11 +109,32 @@ def test_a_team_is_not_a_group_of_copies() -> None:
         ("x = min(1, 2)", "x = max(1, 2)", False),
         ("x = []\nx.append(1)", "x = []\nx.remove(1)", False),
         ("x = 1", "x = '1'", False),
+        ("x = 1", "x = True", False),
+        ("x = u'a'", "x = 'a'", True),
+        ("x = 1\ndef f():\n x = 2", "x = 1\ndef f():\n y = 2", True),
+        ("x = 1\ndef f():\n global x\n x = 2", "x = 1\ndef f():\n global y\n y = 2", False),
+        ("class A:\n x = 1\n def f(s): x", "class A:\n y = 1\n def f(s): y", False),
+        ("class A:\n def __eq__(s): 1", "class A:\n def __lt__(s): 1", False),
         ("if a:\n b\n c", "if a:\n b\nc", False),
     ],
 )
 def test_only_names_and_formatting_are_ignored(one: str, other: str, equal: bool) -> None:
     assert (digest_of(one) == digest_of(other)) == equal
+
+
+def test_a_name_may_be_defined_in_another_file() -> None:
+    finder = CopyFinder()
+    for author, name in (("ann", "wait"), ("ben", "pause")):
+        texts = {"lock/a.py": f"def {name}(): pass\n" * 3, "lock/b.py": f"{name}()\n"}
+        finder.add(author, {file: text.encode() for file, text in texts.items()})
+    assert finder.groups() == [Copies(("ann", "ben"), [], 7)]
+
+
+def test_a_submission_costs_about_one_traversal() -> None:
+    finder, files = CopyFinder(), {"lock/lock.py": OWN.encode()}
+    finder.add("ann", files)  # this also parses the stub
+    one_walk = lines_executed(lambda: [*ast.walk(ast.parse(OWN))])
+    assert lines_executed(lambda: finder.add("ben", files)) < 2 * one_walk
 
 
 def test_no_file_breaks_the_comparison() -> None:
