@@ -8,7 +8,9 @@ invoked so far can produce.
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Iterable, Sequence
+from itertools import accumulate
 
 from autograder.base.verdict import Verdict
 from autograder.base.wording import at, counted
@@ -58,18 +60,18 @@ def _find_out_of_range_read(
     adds: Sequence[Operation], reads: Iterable[Operation]
 ) -> Finding | None:
     """Find a read outside the range that the adds invoked before its response can produce."""
+    possible = sorted(filter(_may_have_applied, adds), key=lambda op: op.invoked)
+    highest_after = [0, *accumulate(max(_delta(op), 0) for op in possible)]
+    lowest_after = [0, *accumulate(min(_delta(op), 0) for op in possible)]
     for read in reads:
-        invoked = [
-            op for op in adds if op.invoked <= (read.returned or 0) and _may_have_applied(op)
-        ]
-        highest = sum(max(_delta(op), 0) for op in invoked)
-        lowest = sum(min(_delta(op), 0) for op in invoked)
+        count = bisect_right(possible, read.returned or 0, key=lambda op: op.invoked)
+        lowest, highest = lowest_after[count], highest_after[count]
         if not lowest <= read.result <= highest:
             bound = f"at most {highest}" if read.result > highest else f"at least {lowest}"
             return fail(
                 f"{read.node} read {read.result} {at(read.returned)}, but the "
-                f"{counted(len(invoked), 'add')} invoked by then can sum to {bound}",
-                *invoked[-_MAX_LISTED:],
+                f"{counted(count, 'add')} invoked by then can sum to {bound}",
+                *possible[:count][-_MAX_LISTED:],
                 read,
                 anomaly="impossible-count",
             )

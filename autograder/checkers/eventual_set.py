@@ -10,6 +10,7 @@ Elements are JSON values and are compared as JSON, so 1 differs from `true`.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -38,16 +39,19 @@ def key_of(element: Any) -> Key:
     return element if type(element) in _PLAIN_TYPES else (encode(element),)
 
 
-def _keys_of(elements: Sequence[Any]) -> frozenset[Key]:
+def _keys_of(elements: Sequence[Any]) -> Sequence[Key]:
     plain = _PLAIN_TYPES.issuperset(map(type, elements))  # the common case; there may be millions
-    return frozenset(elements if plain else map(key_of, elements))
+    return elements if plain else [*map(key_of, elements)]
 
 
 class Read(NamedTuple):
-    """A successful read and the keys of its elements."""
+    """A successful read and the keys of its elements, in the same order.
+
+    The keys are not kept as a set, which takes about six times the memory of a list.
+    """
 
     operation: Operation
-    keys: frozenset[Key]
+    keys: Sequence[Key]
 
     @property
     def end(self) -> int:
@@ -104,26 +108,25 @@ def failed_final_read(reads: Iterable[Operation], quiet: int) -> Finding | None:
 
 def _find_impossible_read(adds: Adds, reads: Iterable[Read], what: str) -> Finding | None:
     """Find a read with a duplicate element, or with one that cannot have been added yet."""
-    order = sorted(adds, key=lambda key: adds[key][0].invoked)
-    rejected = {key for key, attempts in adds.items() if all(map(_was_rejected, attempts))}
-    sent: set[Key] = set()
+    not_rejected = (key for key, attempts in adds.items() if not all(map(_was_rejected, attempts)))
+    order = sorted(not_rejected, key=lambda key: adds[key][0].invoked)
+    possible: set[Key] = set()
     position = 0
     for read in sorted(reads, key=lambda read: read.end):
         while position < len(order) and adds[order[position]][0].invoked <= read.end:
-            sent.add(order[position])
+            possible.add(order[position])
             position += 1
-        all_once = len(read.keys) == len(read.operation.result)
-        if not (all_once and read.keys <= sent and read.keys.isdisjoint(rejected)):
+        if len(possible.intersection(read.keys)) < len(read.keys):
             return _explain_impossible_read(adds, read, what)
     return None
 
 
 def _explain_impossible_read(adds: Adds, read: Read, what: str) -> Finding:
     """Report the first impossible element of a read."""
-    keys = [key_of(element) for element in read.operation.result]
-    for element, key in zip(read.operation.result, keys, strict=True):
+    counts = Counter(read.keys)
+    for element, key in zip(read.operation.result, read.keys, strict=True):
         prefix = f"a read on {read.operation.node} returned {what} {short(element)}"
-        if (times := keys.count(key)) > 1:
+        if (times := counts[key]) > 1:
             how = "twice" if times == 2 else f"{times} times"
             return fail(f"{prefix} {how}", read.operation, anomaly="impossible-element")
         if key not in adds:
@@ -150,7 +153,8 @@ def _find_lost_element(
         operation = read.operation
         if operation.invoked < quiet:
             continue
-        missing = [key for key in order if key not in read.keys and adds[key][0].invoked < quiet]
+        present = set(read.keys)
+        missing = [key for key in order if key not in present and adds[key][0].invoked < quiet]
         if missing:
             added, since = adds[missing[0]][0], known[missing[0]]
             others = f" (and {len(missing) - 1} more)" if missing[1:] else ""
@@ -181,10 +185,11 @@ def _first_proofs(adds: Adds, reads: Iterable[Read]) -> dict[Key, Operation]:
             known[key] = min(done, key=_response_time)
     seen: set[Key] = set()
     for read in sorted(reads, key=lambda read: read.end):
-        for key in read.keys - seen:
+        new = set(read.keys) - seen
+        for key in new:
             if key in adds and (key not in known or read.end < _response_time(known[key])):
                 known[key] = read.operation
-        seen |= read.keys
+        seen |= new
     return known
 
 
@@ -210,7 +215,7 @@ def _statistics(
     )
     final = [read for read in reads if read.operation.invoked >= quiet]
     due = {key for key in known if adds[key][0].invoked < quiet}
-    lost_count = len(set().union(*(due - read.keys for read in final)))
+    lost_count = len(set().union(*(due.difference(read.keys) for read in final)))
     return {
         "attempt-count": len(adds),
         "acknowledged-count": sum(any(map(succeeded, attempts)) for attempts in adds.values()),

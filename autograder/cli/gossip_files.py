@@ -14,6 +14,7 @@ from typing import Any
 from autograder.base.verdict import Verdict
 from autograder.checkers.histories import edn
 from autograder.checkers.history import Operation
+from autograder.cluster.trace import encode
 from autograder.maelstrom.results import completion_type
 from autograder.maelstrom.standalone import Trial
 from autograder.report.diagram_input import Scene
@@ -53,15 +54,18 @@ def write_files(folder: Path, result: Mapping[str, Any], trial: Trial) -> None:
     (folder / "results.edn").write_text(as_edn(result), encoding="utf-8", errors="replace")
     if trial.cluster is None:
         return
-    history = "".join(map("{}\n".format, history_txt_lines(trial.cluster.history)))
-    (folder / "history.txt").write_text(history, encoding="utf-8", errors="replace")
-    events = "".join(map("{}\n".format, history_edn_lines(trial.cluster.history)))
-    (folder / "history.edn").write_text(events, encoding="utf-8", errors="replace")
+    _write_lines(folder / "history.txt", history_txt_lines(trial.cluster.history))
+    _write_lines(folder / "history.edn", history_edn_lines(trial.cluster.history))
     for member in trial.cluster.members.values():
-        text = "".join(f"{note.text}\n" for note in member.log)
-        (logs / f"{member.id}.log").write_text(text, encoding="utf-8", errors="replace")
-    lines = b"\n".join([*trial.cluster.trace.lines(), b""])
-    (folder / "messages.jsonl").write_bytes(lines)
+        _write_lines(logs / f"{member.id}.log", (note.text for note in member.log))
+    with (folder / "messages.jsonl").open("wb") as file:
+        file.writelines(encode(event) + b"\n" for event in trial.cluster.trace.events)
+
+
+def _write_lines(path: Path, lines: Iterable[str]) -> None:
+    """Write one line at a time, because the reads of a set can fill hundreds of megabytes."""
+    with path.open("w", encoding="utf-8", errors="replace") as file:
+        file.writelines(f"{line}\n" for line in lines)
 
 
 def as_json(result: Mapping[str, Any]) -> str:
@@ -116,7 +120,13 @@ def _events(history: Iterable[Operation]) -> Iterator[tuple[Operation, str, str]
         events.append((end, number, True, op, request if op.result is None else op.result))
     for _, _, completes, operation, value in sorted(events, key=lambda event: event[:3]):
         kind = completion_type(operation) if completes else "invoke"
-        yield operation, kind, re.sub(r"\n *", " ", edn.write(value))
+        yield operation, kind, _as_edn_line(value)
+
+
+def _as_edn_line(value: Any) -> str:
+    if type(value) is list and {*map(type, value)} == {int}:  # a set's reads hold millions in all
+        return str(value).replace(",", "")
+    return re.sub(r"\n *", " ", edn.write(value))
 
 
 def draw_failure(folder: Path, result: Mapping[str, Any], trial: Trial) -> Path | None:

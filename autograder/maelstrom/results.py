@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import math
+from bisect import bisect_left
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import accumulate
 from typing import Any, Literal
 
 from autograder.base.verdict import Verdict
@@ -57,7 +60,7 @@ def build_results(trial: Trial) -> dict[str, Any]:
         "availability": {"valid": available[0], "ok-fraction": _ok_fraction(operations)},
         "net": {"valid": True, **trial.run.net()} if trial.run is not None else {},
         "faults": {name: _fault_count(trial.run, name) for name in trial.config.faults},
-        "met": {name: len(_operations_during(trial.run, [name])) for name in trial.config.faults},
+        "met": {name: _count_operations_during(trial.run, name) for name in trial.config.faults},
     }
 
 
@@ -188,7 +191,7 @@ def _reasons_for_unknown(
     if not operations:
         yield _UNKNOWN, "no operation was executed: increase --time-limit or --rate"
     for name in trial.config.faults:
-        if not _operations_during(trial.run, [name]):
+        if not _count_operations_during(trial.run, name):
             yield _UNKNOWN, _describe_unused_fault(name, _fault_count(trial.run, name))
     for name, of_name in stats["by-f"].items():
         if of_name["valid"] is _UNKNOWN:
@@ -203,19 +206,18 @@ def _describe_unused_fault(name: str, times: int) -> str:
     )
 
 
-def _operations_during(run: Run | None, faults: Collection[str]) -> list[Operation]:
-    """Return the operations that overlapped one of these faults."""
+def _count_operations_during(run: Run | None, fault: str) -> int:
+    """Count the operations that overlapped a period of this fault."""
     if run is None:
-        return []
-    periods = [period for period in run.fault_periods if period.fault in faults]
-    return [
-        op
+        return 0
+    periods = sorted(period for period in run.fault_periods if period.fault == fault)
+    begins = [period.begin for period in periods]
+    latest_end = [0, *accumulate((period.end for period in periods), max)]  # of the first n periods
+    return sum(
+        op.invoked
+        < latest_end[bisect_left(begins, math.inf if op.returned is None else op.returned)]
         for op in run.operations
-        if any(
-            op.invoked < period.end and (op.returned is None or op.returned > period.begin)
-            for period in periods
-        )
-    ]
+    )
 
 
 def _fault_count(run: Run | None, name: str) -> int:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
+from itertools import permutations
 from random import Random
 from typing import NamedTuple, Protocol
 
@@ -141,6 +142,8 @@ class LastWriteWins:
         self._values: list[dict[bytes, Stamped]] = [{} for _ in range(REPLICAS)]
         self._skews = [random.uniform(-_MAX_SKEW, _MAX_SKEW) for _ in range(REPLICAS)]
         self._merged_at = [0.0] * REPLICAS
+        # For a source and a target replica, the keys that have changed since their last merge.
+        self._changed = {pair: set[bytes]() for pair in permutations(range(REPLICAS), 2)}
 
     def run(self, client: str, key: bytes, act: Update, now: float) -> Value:
         """See `Store`."""
@@ -150,7 +153,7 @@ class LastWriteWins:
         current = values[key].value if key in values else None
         result = act(current)
         if result is not None and result != current:
-            _keep_latest(values, key, Stamped(now + self._skews[replica], replica, result))
+            self._keep_latest(replica, key, Stamped(now + self._skews[replica], replica, result))
         return result
 
     def _merge(self, replica: int, now: float) -> None:
@@ -161,9 +164,14 @@ class LastWriteWins:
         else:
             self._merged_at[replica] = now
         for other in others:
-            for key, stamped in self._values[other].items():
-                _keep_latest(self._values[replica], key, stamped)
+            for key in self._changed[other, replica]:
+                self._keep_latest(replica, key, self._values[other][key])
+            self._changed[other, replica].clear()
 
-
-def _keep_latest(values: dict[bytes, Stamped], key: bytes, stamped: Stamped) -> None:
-    values[key] = max(stamped, values.get(key, stamped))
+    def _keep_latest(self, replica: int, key: bytes, stamped: Stamped) -> None:
+        values = self._values[replica]
+        if key not in values or values[key] < stamped:
+            values[key] = stamped
+            for (source, _), keys in self._changed.items():
+                if source == replica:
+                    keys.add(key)

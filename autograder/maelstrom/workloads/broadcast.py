@@ -10,6 +10,7 @@ from typing import Any
 from autograder.checkers.eventual_set import judge_set
 from autograder.checkers.finding import Judgement
 from autograder.checkers.history import History
+from autograder.maelstrom.interning import Interner
 from autograder.maelstrom.load_config import MIN_SETUP_TIMEOUT, Load
 from autograder.maelstrom.rpc import EmptyReply, Reply, Rpc
 from autograder.maelstrom.topology import TOPOLOGIES
@@ -35,6 +36,7 @@ class Broadcast(Workload):
 
     def __init__(self) -> None:
         self._sent = 0
+        self._interner = Interner()
 
     async def prepare(self, clients: Sequence[Client], load: Load) -> None:
         topology = TOPOLOGIES[load.topology]([client.node for client in clients])
@@ -51,7 +53,7 @@ class Broadcast(Workload):
 
     async def perform(self, client: Client, request: Request) -> Any:
         if request.name == "read":
-            return (await client.ask(READ)).messages
+            return self._interner.intern((await client.ask(READ)).messages)
         await client.ask(BROADCAST, message=request.args[0])
         return None
 

@@ -9,6 +9,7 @@ from typing import Any
 from autograder.checkers.eventual_set import judge_set
 from autograder.checkers.finding import Judgement
 from autograder.checkers.history import History
+from autograder.maelstrom.interning import Interner
 from autograder.maelstrom.rpc import EmptyReply, Reply, Rpc
 from autograder.maelstrom.workload import Client, Request, Workload
 
@@ -31,6 +32,7 @@ class GSet(Workload):
 
     def __init__(self) -> None:
         self._added = 0
+        self._interner = Interner()
 
     def next(self, client: Client, random: Random) -> Request:
         if random.random() < 0.5:
@@ -40,7 +42,7 @@ class GSet(Workload):
 
     async def perform(self, client: Client, request: Request) -> Any:
         if request.name == "read":
-            return (await client.ask(READ)).value
+            return self._interner.intern((await client.ask(READ)).value)
         await client.ask(ADD, element=request.args[0])
         return None
 
