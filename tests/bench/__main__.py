@@ -25,6 +25,7 @@ from tests.bench import (
     failure_pages,
     grading,
     grading_memory,
+    growth,
     kv,
     memory,
     messages,
@@ -74,6 +75,9 @@ BENCHMARKS: dict[str, Callable[[bool], list[Row]]] = {
     "store": store.measure,
     "shards": shards.measure,
     "word-count": word_count.measure,
+    "set-memory": growth.measure_set_memory,
+    "many-files": growth.measure_many_files,
+    "similarity": growth.measure_similarity,
 }
 
 
