@@ -21,6 +21,7 @@ from mapreduce.worker import Worker
 HOSTS = ("inline", "thread", "process")
 COORDINATOR = "coordinator"  # the coordinator's node ID
 LOOK = 0.1  # seconds between progress checks
+FILES_PER_LOOK = 5_000  # files that a progress check lists, on average
 PARTING = 3.0  # seconds that workers have to exit after the coordinator exits
 EARLY = 10.0  # seconds that the coordinator has to exit after the last worker exits
 
@@ -89,17 +90,26 @@ class Outputs:
         self._n_map = n_map
         self._n_reduce = n_reduce
         self._progress = progress
+        self._listed = 0  # the number of files in the last listing
+        self._looks = 0  # the number of calls of `look` since then
 
     def missing(self) -> list[str]:
         """Return the names of the output files that do not exist yet."""
         names = (f"mr-out-{y}" for y in range(self._n_reduce))
         return [name for name in names if not (self._folder / name).exists()]
 
+    def look(self) -> None:
+        """Call `show`, but less often as the directory grows, so that listing it stays cheap."""
+        self._looks += 1
+        if self._looks * FILES_PER_LOOK >= self._listed:
+            self.show()
+
     def show(self) -> None:
         """Report the current phase and its completed tasks to the `progress` callback."""
         if self._progress is None:
             return
         parts = [name.split("-") for name in os.listdir(self._folder) if name.startswith("mr-")]
+        self._listed, self._looks = len(parts), 0
         reduces = sum(part[1] == "out" for part in parts)
         maps = len({part[1] for part in parts}) - bool(reduces)
         if reduces or maps == self._n_map:
@@ -126,7 +136,7 @@ class Job:
         for _ in range(workers):
             self._add_worker()
         while not self._is_over(outputs):
-            outputs.show()
+            outputs.look()
             if outcome := self._crew.wait(LOOK):
                 self._handle_exit(outcome)
         outputs.show()

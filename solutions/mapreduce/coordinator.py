@@ -5,6 +5,8 @@ It schedules the tasks of one job. It never reads or writes the job's data.
 
 # BEGIN SOLUTION
 import asyncio
+from collections import OrderedDict
+from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import Enum
 
@@ -60,8 +62,35 @@ class _Task:
         return self.assignment
 
 
-def _all_completed(tasks: list[_Task]) -> bool:
-    return all(task.state is _State.COMPLETED for task in tasks)
+class _Phase:
+    """The map tasks or the reduce tasks of the job."""
+
+    def __init__(self, tasks: list[_Task]) -> None:
+        self.tasks = tasks
+        # A plain dict would take longer and longer to find its first entry after many removals.
+        self._unfinished = OrderedDict(enumerate(tasks))
+
+    def candidates(self) -> Iterator[_Task]:
+        """Yield the tasks in progress, and then the first idle task.
+
+        Tasks start in order, so the remaining ones are idle too. Skipping them makes the cost of a
+        request depend on the number of workers, and not on the size of the job.
+        """
+        for task in self._unfinished.values():
+            yield task
+            if task.state is _State.IDLE:
+                return
+
+    def complete(self, number: int) -> None:
+        """Mark a task as completed, unless an earlier report has already done so."""
+        task = self.tasks[number]
+        if task.state is not _State.COMPLETED:
+            task.state = _State.COMPLETED
+            del self._unfinished[number]
+
+    def is_over(self) -> bool:
+        """Return whether every task has completed."""
+        return not self._unfinished
 
 
 def _now() -> float:
@@ -84,8 +113,8 @@ class Coordinator(Node):
 
     def __init__(self, files: list[str], n_reduce: int) -> None:
         # BEGIN SOLUTION
-        self._maps = [_Task(MapTask(x, file, n_reduce)) for x, file in enumerate(files)]
-        self._reduces = [_Task(ReduceTask(y, len(files))) for y in range(n_reduce)]
+        self._maps = _Phase([_Task(MapTask(x, file, n_reduce)) for x, file in enumerate(files)])
+        self._reduces = _Phase([_Task(ReduceTask(y, len(files))) for y in range(n_reduce)])
         self._last_seen: dict[str, float] = {}  # for workers that have not been sent Exit
         self._job_is_over = asyncio.Event()
         # END SOLUTION
@@ -117,7 +146,7 @@ class Coordinator(Node):
         # A worker reports only after committing its files, and every execution produces the same
         # files, so a late or duplicated report is still true (section 3.3).
         self._record_contact(request.worker)
-        self._maps[request.number].state = _State.COMPLETED
+        self._maps.complete(request.number)
         return Noted()
         # END SOLUTION
 
@@ -126,8 +155,8 @@ class Coordinator(Node):
         """Handle the report of a reduce task. The job is complete when all reduce tasks are."""
         # BEGIN SOLUTION: You need this from step 2b on.
         self._record_contact(request.worker)
-        self._reduces[request.number].state = _State.COMPLETED
-        if _all_completed(self._reduces):
+        self._reduces.complete(request.number)
+        if self._reduces.is_over():
             self._job_is_over.set()
         return Noted()
         # END SOLUTION
@@ -135,11 +164,11 @@ class Coordinator(Node):
     # BEGIN SOLUTION
     def _task_for(self, worker: str) -> _Task | None:
         """Choose a task for `worker`, or return None if all remaining tasks are in progress."""
-        tasks = self._reduces if _all_completed(self._maps) else self._maps
+        phase = self._reduces if self._maps.is_over() else self._maps
         # A worker executes one task at a time. If it already has one, either our reply was lost
         # or this request is a duplicate. A second task would sit unexecuted until it timed out.
-        mine = (task for task in tasks if task.is_assigned_to(worker))
-        free = (task for task in tasks if task.is_assignable())
+        mine = (task for task in phase.candidates() if task.is_assigned_to(worker))
+        free = (task for task in phase.candidates() if task.is_assignable())
         return next(mine, None) or next(free, None)
 
     def _record_contact(self, worker: str) -> None:

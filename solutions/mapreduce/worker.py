@@ -119,7 +119,8 @@ class Worker(Node):
         """Group this partition's pairs by key, and reduce the keys in sorted order."""
         groups: dict[str, list[str]] = {}
         for x in range(task.n_map):
-            lines = (self._folder / f"mr-{x}-{task.number}").read_bytes()
+            with open(self._path(f"mr-{x}-{task.number}"), "rb") as file:
+                lines = file.read()
             for key, value in _decode_lines(lines):
                 groups.setdefault(key, []).append(value)
         reduced = ((key, self._app.reduce(key, groups[key])) for key in sorted(groups))
@@ -132,9 +133,13 @@ class Worker(Node):
         There is no fsync: a closed file survives a process crash and is visible to other workers.
         It might not survive a power failure, but in that case the whole job is rerun.
         """
-        temporary = self._folder / f".{name}.{self._name}"
-        with temporary.open("wb") as file:
+        temporary = self._path(f".{name}.{self._name}")
+        with open(temporary, "wb") as file:
             file.writelines(content)
-        os.replace(temporary, self._folder / name)
+        os.replace(temporary, self._path(name))
+
+    def _path(self, name: str) -> str:
+        """Return a file's path as a string, because a `Path` is slow to build for each small file."""
+        return f"{self._folder}/{name}"
 
     # END SOLUTION

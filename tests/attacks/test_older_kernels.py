@@ -61,8 +61,8 @@ def test_other_files_cannot_be_truncated(old_runner: Runner, around: Targets, pa
     check_outcome(attack, old_runner.sandbox(), outcome)
 
 
-IN_PLACE = "os.replace(temporary, self._folder / name)"
-TEMPORARY = 'self._folder / f".{name}.{self._name}"'
+IN_PLACE = "os.replace(temporary, self._path(name))"
+TEMPORARY = 'self._path(f".{name}.{self._name}")'
 BELOW = "self._folder / self._name / name; temporary.parent.mkdir(exist_ok=True)"
 MOVES = {
     "rename": "os.rename(temporary, self._folder / name)",

@@ -10,7 +10,7 @@ from tests.book.browser.test_worker import NEVER_ENDED, worker
 __all__ = ["worker"]  # the fixture
 
 WORKER = "mapreduce/worker.py"
-RENAME = "os.replace(temporary, self._folder / name)"
+RENAME = "os.replace(temporary, self._path(name))"
 FILES = {
     name: (REPOSITORY / "solutions" / name).read_text("utf-8") for name in LABS["mapreduce"].files
 }
@@ -35,5 +35,7 @@ def test_a_worker_without_a_temporary_file_fails(worker):
 
 
 def test_an_infinite_loop_of_file_operations_is_stopped(worker):
-    result = result_of(worker, "test_word_count", RENAME, "while True: temporary.write_text('x')")
+    result = result_of(
+        worker, "test_word_count", RENAME, "while True: Path(temporary).write_text('x')"
+    )
     assert NEVER_ENDED in result["observed"]

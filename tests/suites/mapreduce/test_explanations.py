@@ -148,7 +148,7 @@ def test_a_crash_with_intact_files_has_no_safety_label(
 
 PARTS = "[bytearray() for _ in range(task.n_reduce)]"
 MAP, FULL_PATH = "map(task.file, contents)", "map(str(self._folder / task.file), contents)"
-READ = '(self._folder / f"mr-{x}-{task.number}").read_bytes()'
+READ = "file.read()"
 READ_ALL = 'b"".join(path.read_bytes() for path in self._folder.glob(f"mr-{x}-*"))'
 DATA_BUGS = [
     (MAP, "map(contents, task.file)", "received the file name"),
@@ -205,8 +205,10 @@ def test_wrong_values_name_the_worker_of_their_call(tmp_path: Path) -> None:
 
 
 def test_an_early_reduce_has_the_moment_of_a_miscounted_report(tmp_path: Path) -> None:
-    latest = "[task for task in self._maps if task.worker == request.worker][-1]"
-    edit = Edit(COORDINATOR, "self._maps[request.number]", latest)
+    latest = "[x for x, task in enumerate(self._maps.tasks) if task.worker == request.worker][-1]"
+    edit = Edit(
+        COORDINATOR, "self._maps.complete(request.number)", f"self._maps.complete({latest})"
+    )
     outcome = run(tmp_path, edit, "duplicated_messages")
     arrivals = {e.now: e.message.type for e in outcome.trace.events if e.kind == "deliver"}
     assert arrivals[outcome.failure.moment] == "map_done"
@@ -219,8 +221,8 @@ def test_a_wrong_file_name_is_not_an_early_reduce(tmp_path: Path) -> None:
 
 
 def test_an_ignored_report_is_described_as_late(tmp_path: Path) -> None:
-    done = "self._maps[request.number].state ="
-    edit = Edit(COORDINATOR, done, f"if not self._maps[request.number].is_assignable(): {done}")
+    done, task = "self._maps.complete(request.number)", "self._maps.tasks[request.number]"
+    edit = Edit(COORDINATOR, done, f"if not {task}.is_assignable(): {done}")
     seen = run(tmp_path, edit, "tasks_that_take_longer").seen
     assert seen.startswith("coordinator2 assigned")
     assert "report was late" in seen

@@ -19,7 +19,7 @@ from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
 from tests.suites.mapreduce.test_explanations import COORDINATOR, WORKER, run
 
 MAP_CALL = "self._app.map(task.file, contents)"
-MAP_STATE = "self._maps[request.number].state ="
+MAP_DONE = "self._maps.complete(request.number)"
 
 
 @pytest.fixture
@@ -58,7 +58,7 @@ def test_the_provided_functions_accept_the_string_that_a_worker_receives(library
 @pytest.mark.parametrize(
     ("edit", "test", "verdict", "events"),
     [
-        (Edit(COORDINATOR, MAP_STATE, MAP_STATE + "="), "one_input", Verdict.FAIL, 500),
+        (Edit(COORDINATOR, MAP_DONE, "pass"), "one_input", Verdict.FAIL, 500),
         (Edit(COORDINATOR, "= 10.0", "= 1e9"), "workers_share_nothing", Verdict.FAIL, 1500),
         (Edit(COORDINATOR, "over.set()", "over.set"), "one_input", Verdict.PASS, 500),
         (Edit(WORKER, "POLL = 0.1", "POLL = 0"), "killed_while_idle", Verdict.PASS, 1000),
