@@ -13,8 +13,9 @@ These optimizations keep it small:
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator
-from itertools import accumulate, count
+from itertools import accumulate
 from typing import Any
 
 from msgspec import Struct
@@ -67,11 +68,8 @@ class SearchSpace:
         self._first = [call.first for call in required]
         self._last = [call.last for call in required]
         self._pure = [call.pure for call in required]
-        self._places = dict(zip(self._first, count()))
-        self._after = [
-            -1 if call.after < 0 else self._places.get(call.after, -1) for call in required
-        ]
-        self._awaited = {self._places[call.after] for call in calls if call.after >= 0}
+        self._awaited = {self._place(call.after) for call in calls if call.after >= 0}
+        self._after = [-1 if call.after < 0 else self._place(call.after) for call in required]
         self._model = model
         self._apply = model.apply
         self._optional = [call for call in calls if call.optional]
@@ -92,6 +90,10 @@ class SearchSpace:
         # Whether spending fewer optional calls never hurts. It can if program order restricts them.
         self.has_dominance = bool(self._optional) and not model.personal
         self.end = len(required)
+
+    def _place(self, first: int) -> int:
+        """Return the index of the required call that was invoked in slot `first`."""
+        return bisect_left(self._first, first)
 
     def place_of(self, base: int) -> int:
         """Return the timeline index of a required call, or `FOREVER` for `end`."""
@@ -206,7 +208,7 @@ class SearchSpace:
 
     def _is_placed(self, first: int, node: Node) -> bool:
         """Return whether `node` has already linearized the required call invoked in slot `first`."""
-        i = self._places[first]
+        i = self._place(first)
         return i < node.base or bool(node.mask >> (i - node.base) & 1)
 
     def order(self, nodes: list[Node]) -> list[Operation]:

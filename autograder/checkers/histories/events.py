@@ -6,7 +6,7 @@ An operation starts with an `invoke` event. It ends with an `ok`, a `fail` (it h
 
 from __future__ import annotations
 
-from itertools import pairwise, repeat
+from itertools import count, pairwise, repeat
 from typing import Any
 
 from msgspec import Struct
@@ -33,9 +33,7 @@ def read_events(entries: list[ParsedEntry], unit: str | None, notes: list[str]) 
     """Parse events and put them in chronological order. Appends any reordering to `notes`."""
     _check_types_and_processes(entries)
     times = [entry.time for entry in entries if entry.time is not None]
-    if not times:
-        events = _sort_by_index(list(map(Event, entries, repeat(None), repeat(0))), notes)
-    else:
+    if times:
         clock = Clock(unit or _default_unit(times))
         events = [Event(entry, clock.parse(entry, "time"), 0) for entry in entries]
         if inversion := _first_inversion(events):
@@ -43,13 +41,17 @@ def read_events(entries: list[ParsedEntry], unit: str | None, notes: list[str]) 
         events = _sort_by_index(events, notes)
         if inversion := _first_inversion(events):
             raise inversion[1].entry.bad(f"in the order of the indexes, {_goes_back(*inversion)}")
+        _assign_ticks(events)
+    else:
+        listed = list(map(Event, entries, repeat(None), count()))
+        if (events := _sort_by_index(listed, notes)) is not listed:
+            _assign_ticks(events)
     if events[0].time is None:
         notes.extend(
             f"the field {name!r} was ignored: rename it to 'time' to order the events by it"
             for name in OTHER_NAMES["time"]
             if name in (events[0].entry.others or ())
         )
-    _assign_ticks(events)
     return events
 
 

@@ -8,7 +8,6 @@ import json
 import re
 from collections import Counter
 from collections.abc import Iterator
-from operator import attrgetter
 from typing import IO, Any
 
 from autograder.base.text_files import NotText, decode_text
@@ -82,9 +81,11 @@ def _decompress(data: bytes) -> bytes:
 
 
 def _number_shared_lines(entries: list[ParsedEntry]) -> None:
-    counts = Counter(map(attrgetter("line"), entries))
-    seen: Counter[int] = Counter()
-    for entry in entries if len(counts) < len(entries) else ():
+    lines = [entry.line for entry in entries]
+    if len(set(lines)) == len(lines):
+        return
+    counts, seen = Counter(lines), Counter[int]()
+    for entry in entries:
         if counts[entry.line] > 1:
             seen[entry.line] += 1
             entry.position = seen[entry.line]
