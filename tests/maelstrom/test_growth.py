@@ -15,6 +15,7 @@ import pytest
 from autograder.checkers.eventual_counter import judge_counter
 from autograder.checkers.eventual_set import judge_set
 from autograder.checkers.history import History
+from autograder.checkers.kafka_log import judge_offsets
 from autograder.cli.gossip_files import history_txt_lines
 from autograder.maelstrom.nemesis import FaultPeriod
 from autograder.maelstrom.results import _count_operations_during
@@ -45,6 +46,15 @@ def check_counter(size: int) -> None:
     judge_counter(adds_and_reads(size, lambda n: n), NEVER)
 
 
+def check_commits_of_one_key(size: int) -> None:
+    history = History()
+    for n in range(size):
+        history.end(history.begin("c1", "commit_offsets", ({"k": n},), 4 * n), 4 * n + 1)
+        listing = history.begin("c1", "list_committed_offsets", (("k",),), 4 * n + 2)
+        history.end(listing, 4 * n + 3, {"k": n})
+    judge_offsets(history, NEVER, rising=False)
+
+
 def write_history_of_a_set(size: int) -> None:
     [*history_txt_lines(adds_and_reads(size, elements_up_to))]
 
@@ -62,7 +72,14 @@ def count_overlaps(size: int) -> None:
 
 
 @pytest.mark.parametrize(
-    "work", [check_counter, write_history_of_a_set, write_new_keys, count_overlaps]
+    "work",
+    [
+        check_counter,
+        check_commits_of_one_key,
+        write_history_of_a_set,
+        write_new_keys,
+        count_overlaps,
+    ],
 )
 def test_work_is_linear(work: Callable[[int], None]) -> None:
     assert lines_executed(lambda: work(200)) < 5 * lines_executed(lambda: work(50))

@@ -7,6 +7,8 @@ a listing must return the last commit, and 0 or -1 may mean that there is none.
 
 from __future__ import annotations
 
+from collections import defaultdict, deque
+
 from autograder.base.wording import at
 from autograder.checkers.calls import is_open, succeeded
 from autograder.checkers.finding import Finding, fail
@@ -66,22 +68,21 @@ def find_stale_listing(records: Records) -> Finding | None:
 
     The offset is outdated if it is below every commit that may have been the latest at the time.
     """
-    by_key = _commits_by_key(records)
+    future = {key: deque(commits) for key, commits in _commits_by_key(records).items()}
+    recent: dict[str, list[Operation]] = defaultdict(list)  # invoked, and not certainly replaced
     for listing in records.lists:
         for key in listing.args[0]:
-            commits = by_key.get(key, [])
+            commits = recent[key]
+            while future.get(key) and future[key][0].invoked <= _response_time(listing):
+                commits.append(future[key].popleft())
             completed = [
                 op for op in commits if succeeded(op) and _response_time(op) < listing.invoked
             ]
             if not completed:
                 continue
             newest = max(op.invoked for op in completed)
-            last = [
-                op
-                for op in commits
-                if op.invoked <= _response_time(listing)
-                and (is_open(op) or _response_time(op) >= newest)
-            ]
+            recent[key] = [op for op in commits if is_open(op) or _response_time(op) >= newest]
+            last = [op for op in recent[key] if op.invoked <= _response_time(listing)]
             witness = min(last, key=lambda op: op.args[0][key])
             if listing.result.get(key, -1) < witness.args[0][key]:
                 witness = min(
