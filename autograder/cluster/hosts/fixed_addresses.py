@@ -1,19 +1,26 @@
-"""A script that executes its arguments as a command, without address space randomization.
+"""Starting of programs without address space randomization.
 
-Object addresses decide the order of some sets, so a run can be repeated only if they are fixed. The script
-imports nothing of the project, because the new program would import all of it again.
+Object addresses decide the order of some sets, so a run can be repeated only if they are fixed.
 """
 
-import ctypes
-import os
-import sys
-from contextlib import suppress
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
+
+from labs.node.hosts.confinement import libc
 
 _ADDR_NO_RANDOMIZE = 0x0040000
 _QUERY = 0xFFFFFFFF
 
-if __name__ == "__main__":
-    with suppress(OSError, AttributeError):  # only Linux has the call
-        personality = ctypes.CDLL(None).personality
-        personality(personality(_QUERY) | _ADDR_NO_RANDOMIZE)
-    os.execv(sys.argv[1], sys.argv[1:])
+
+@contextmanager
+def fixed_addresses() -> Iterator[None]:
+    """Give fixed addresses to the programs that the block starts. Other threads are unaffected."""
+    with ExitStack() as undo:
+        with suppress(OSError, AttributeError):  # only Linux has the call
+            personality = libc().personality
+            before = personality(_QUERY)
+            personality(before | _ADDR_NO_RANDOMIZE)
+            undo.callback(personality, before)
+        yield

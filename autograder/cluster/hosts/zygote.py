@@ -24,6 +24,7 @@ import msgspec
 from autograder.base.attached_debugger import running_debugger
 from autograder.cluster.errors import HarnessFault, MachineFault
 from autograder.cluster.hosts import watchdog
+from autograder.cluster.hosts.fixed_addresses import fixed_addresses
 from autograder.cluster.hosts.machine import (
     NO_PROCESSES,
     describe_signal,
@@ -39,10 +40,10 @@ REPOSITORY = Path(__file__).resolve().parents[3]
 HASH_SEEDS = (1, 2)
 _NAME = "the process that nodes are forked from"
 _POLL_INTERVAL = 1  # seconds between checks on a zygote that has not answered
-_LAUNCHER = (sys.executable, "-IS", str(Path(__file__).with_name("fixed_addresses.py")))
+# `asyncio` does without `ssl` if it cannot import it. That saves time, and a node has no network.
 _ENTRY = (
-    f"import sys; sys.path.insert(0, {str(REPOSITORY)!r}); "
-    "from labs.node.hosts.zygote import main; main()"
+    f"import sys; sys.path.insert(0, {str(REPOSITORY)!r}); sys.modules['ssl'] = None; "
+    "from labs.node.hosts.zygote import main; del sys.modules['ssl']; main()"
 )
 
 
@@ -55,10 +56,10 @@ class Zygote:
 
     def __init__(self, hash_seed: int, wanted: protocol.ZygoteConfig) -> None:
         self._link, theirs = socket.socketpair()  # a stream, because macOS lacks SOCK_SEQPACKET
-        with theirs, ExitStack() as undo, starting_process():
+        with theirs, ExitStack() as undo, starting_process(), fixed_addresses():
             undo.enter_context(self._link)
             self._process = subprocess.Popen(
-                [*_launcher(), sys.executable, "-sP", "-c", _ENTRY, str(theirs.fileno())],
+                [*_python(), "-sP", "-c", _ENTRY, str(theirs.fileno())],
                 pass_fds=[theirs.fileno()],
                 stdin=subprocess.DEVNULL,
                 env=environment(hash_seed),
@@ -154,13 +155,13 @@ class Zygote:
         self._process.wait()
 
 
-def _launcher() -> tuple[str, ...]:
+def _python() -> tuple[str, ...]:
     """Return the start of a zygote's command.
 
     A debugger injects itself into any command that starts with Python. Its threads and its socket cannot
     work in a zygote, and must not reach a sandbox.
     """
-    return _LAUNCHER if running_debugger() is None else ("env", *_LAUNCHER)
+    return (sys.executable,) if running_debugger() is None else ("env", sys.executable)
 
 
 def environment(hash_seed: int) -> dict[str, str]:
