@@ -120,7 +120,7 @@ class MoveCheckingGroups(FakeGroupsBase):
         """Describe why a new freeze, install or delete is wrong at this point, or return "" if it isn't."""
         current, owner = self._config_store.config, self._owners[move.shard]
         if type == "delete":
-            if any(step == "install" and each == move for step, _, each in self._steps):
+            if any(("install", each, move) in self._steps for each in self.servers):
                 return ""
             return "before any group had installed it; expected the install first"
         if current is None or current.number != move.config or current.before is None:
