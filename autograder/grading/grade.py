@@ -33,7 +33,7 @@ from autograder.grading import instructor_tests
 from autograder.grading.advice import advice_of
 from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.provenance import provenance
-from autograder.grading.tests import NotRun, lab_verdict, pytest_targets, skip_reason
+from autograder.grading.tests import Listing, NotRun, pytest_targets, skip_reason
 from autograder.grading.validation import find_problems
 
 Progress = Callable[[TestVerdict], None]
@@ -193,7 +193,9 @@ def grade_with_advice(order: GradingRequest, progress: Progress) -> tuple[Grade,
     collector = VerdictCollector(progress)
     pytest.main(order.arguments(), plugins=[collector])
     problems = [problem for lab in order.labs for problem in find_problems(order.root, lab)]
-    labs = [lab_verdict(lab, collector.decided(lab.name), collector.why) for lab in order.labs]
+    labs = [
+        Listing.of(lab).verdict(collector.decided(lab.name), collector.why) for lab in order.labs
+    ]
     inputs = provenance(order.root, order.labs, collector.sandbox_levels)
     return Grade(
         order.display_name or _display_path(order.root), labs, problems, inputs

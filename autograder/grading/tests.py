@@ -144,18 +144,30 @@ class NotRun(NamedTuple):
     text: str
 
 
-def lab_verdict(
-    lab: Lab, decided: Mapping[str, TestVerdict], why: Callable[[str], str | NotRun]
-) -> LabVerdict:
-    """Assemble a lab's verdicts in suite order.
+class Listing(NamedTuple):
+    """The results of `list_tests` and `all_tests` for a lab. Both read the disk, so a class shares them."""
 
-    A test that is missing from `decided` gets an `UNKNOWN` verdict, with `why(name)` as the reason.
-    If it does not count, it is omitted.
-    """
-    tests = [decided.get(test.name) or undecided(test, why(test.name)) for test in list_tests(lab)]
-    others = (test.name for test in all_tests(lab) if not test.counts and test.name in decided)
-    optional = [with_weight(decided[name], 0) for name in others]
-    return score(lab.name, tests, dict(lab.weights), optional)
+    lab: Lab
+    counted: list[ListedTest]
+    every: list[ListedTest]
+
+    @classmethod
+    def of(cls, lab: Lab) -> Listing:
+        """List a lab's current tests."""
+        return cls(lab, list_tests(lab), all_tests(lab))
+
+    def verdict(
+        self, decided: Mapping[str, TestVerdict], why: Callable[[str], str | NotRun]
+    ) -> LabVerdict:
+        """Assemble the lab's verdicts in suite order.
+
+        A test that is missing from `decided` gets an `UNKNOWN` verdict, with `why(name)` as the reason.
+        If it does not count, it is omitted.
+        """
+        tests = [decided.get(test.name) or undecided(test, why(test.name)) for test in self.counted]
+        others = (test.name for test in self.every if not test.counts and test.name in decided)
+        optional = [with_weight(decided[name], 0) for name in others]
+        return score(self.lab.name, tests, dict(self.lab.weights), optional)
 
 
 def score(

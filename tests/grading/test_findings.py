@@ -19,7 +19,7 @@ from autograder.course.settings.course_toml import apply_weights, parse_settings
 from autograder.grading.course_points import with_cap
 from autograder.grading.findings import charge_findings
 from autograder.grading.notebook.display import ResultsTable
-from autograder.grading.tests import lab_verdict
+from autograder.grading.tests import Listing
 from autograder.report.page import grade_page
 from autograder.report.summary import describe_total
 from tests.course.classes import LOCK, result
@@ -38,7 +38,7 @@ def graded(found, failure=None):
     tests = {test.name: replace(test, findings=findings) for test in PASSED}
     if failure:
         tests[FIRST.name] = replace(FIRST, verdict=Verdict.FAIL, points=0, failure=failure)
-    return lab_verdict(LOCK, tests, str)
+    return Listing.of(LOCK).verdict(tests, str)
 
 
 def failed(tests):

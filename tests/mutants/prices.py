@@ -19,7 +19,7 @@ from autograder.base.catalog import LABS
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.runner.outcome import Outcome
 from autograder.cluster.runner.runs import seeds_for
-from autograder.grading.tests import ListedTest, lab_verdict, list_tests, undecided
+from autograder.grading.tests import ListedTest, Listing, list_tests, undecided
 from tests import reference_runs
 from tests.mutants.mutants import HERE, SOLUTIONS, Mutant, apply, read
 from tests.mutants.runner import HybridRunner
@@ -73,7 +73,7 @@ def _verdict(test: ListedTest, outcome: Outcome) -> TestVerdict:
 
 def row_of(mutant: Mutant, tests: list[TestVerdict]) -> str:
     """Return the row for a mutant's verdicts."""
-    grade = lab_verdict(LABS[mutant.lab], {test.name: test for test in tests}, str)
+    grade = Listing.of(LABS[mutant.lab]).verdict({test.name: test for test in tests}, str)
     guarantees = "; ".join(sorted(grade.broken_guarantees))
     return f"| `{mutant}` | {mutant.recipe.title} | {grade.points:g} | {guarantees} |"
 

@@ -25,7 +25,7 @@ from autograder.grading.progress.checklist import Checklist
 from autograder.grading.progress.standing import Standing, State, Task
 from autograder.grading.progress.walk import MAX_ROUNDS
 from autograder.grading.source_warnings import OUTDATED, find_notices, is_outdated
-from autograder.grading.tests import all_tests, lab_verdict
+from autograder.grading.tests import Listing, all_tests
 from autograder.report.failure_text import LINK
 from autograder.report.progress import (
     IF_WRITTEN,
@@ -165,7 +165,9 @@ class Screens:
     def ending(self, standing: Standing, following: Lab | None) -> str:
         """Return a finished lab's total, how to submit it, and the next lab."""
         checklist, lab = standing.checklist, standing.checklist.lab
-        result = with_cap(lab_verdict(lab, standing.verdicts, lambda name: ""), lab.safety_cap)
+        result = with_cap(
+            Listing.of(lab).verdict(standing.verdicts, lambda name: ""), lab.safety_cap
+        )
         steps = len(checklist.steps)
         title = f"{checklist.title} ({steps} of {counted(steps, 'step')})"
         lines = [

@@ -30,7 +30,7 @@ from autograder.course.submissions.findings import (
     is_older,
 )
 from autograder.course.submissions.import_log import ImportLog, Unowned, read_log
-from autograder.course.submissions.receipts import Receipt, read_receipt, work_digest
+from autograder.course.submissions.receipts import Receipt, read_receipt
 from autograder.course.submissions.status import Status
 
 _BY_HAND = ""  # the platform of files that no command collected
@@ -105,7 +105,7 @@ class Evidence:
         """Return the digest of a student's code, or "" if there is none."""
         if student not in self._digests and (found := self.located.get(student)):
             with suppress(Exception):  # grading reports our bug, which must not stop the class
-                self._digests[student] = work_digest(found.directory, self.lab)
+                self._digests[student] = found.work_digest(self.lab)
         return self._digests.get(student, "")
 
     def status(self, student: str) -> Status:

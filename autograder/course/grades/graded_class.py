@@ -10,7 +10,7 @@ from pathlib import Path
 from autograder.course.errors import CourseError
 from autograder.course.files import EMPTY_SUBMISSION_HASH, STAMP_START
 from autograder.course.grades.final_grades import GRADE_CLASS, NBGRADER, open_term
-from autograder.course.grades.grade_migration import as_graded
+from autograder.course.grades.grade_migration import GradeMigration
 from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS
 from autograder.course.grades.page_stamps import (
     Cell,
@@ -101,7 +101,9 @@ class GradedClass:
                 return shows_notebook(page, notebook, cells, total, explanation)
             return nbgrader_stamp(notebook, record.result.hand_in, grade, has_policy, cells) in page
         if is_unstamped:
-            graded = apply_weights(settings, as_graded(term.lab, record.result.grade))
+            graded = apply_weights(
+                settings, GradeMigration(term.lab).as_graded(record.result.grade)
+            )
             return shows_verdicts(page, record.result, graded, explanation)
         return (
             class_stamp(self.store.file(owner), grade, has_policy, settings.of(term.lab.name))

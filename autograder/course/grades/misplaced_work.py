@@ -40,7 +40,7 @@ def shared_uploads(evidence: Evidence, found: Located) -> Iterator[Hold]:
             same[0].files in (each.files, work_digest(directory, lab))
             for each in (receipt.versions if is_earlier else unchanged(receipt.versions))
             if each.source and (each.source, each.upload, each.date) in own
-        ) and same[0].files == work_digest(found.directory, lab):
+        ) and same[0].files == found.work_digest(lab):
             remedy = "Remove the student's directory for the wrong one, and import its own download"
             reason = f"the same upload was also imported for {other.assignment}"
             yield Hold(reason, remedy, ("shared_upload", other.assignment))

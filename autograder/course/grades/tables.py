@@ -8,6 +8,7 @@ from __future__ import annotations
 import csv
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from urllib.parse import unquote_to_bytes
 
@@ -18,7 +19,7 @@ from autograder.base.verdict import Grade
 from autograder.course.files import EMPTY_SUBMISSION_HASH, writing_private
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.edited_tables import keep_additions, require_no_edits
-from autograder.course.grades.grade_migration import newer_tests, update_to_current_suite
+from autograder.course.grades.grade_migration import GradeMigration
 from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.page_stamps import class_stamp
 from autograder.course.grades.table_rows import (
@@ -170,13 +171,17 @@ class Tables:
     def row(self, record: Record) -> tuple[Row, Grade]:
         """Return a student's row and weighted grade."""
         stored = record.result.grade
-        grade = apply_weights(self.settings, update_to_current_suite(self.lab, stored))
+        grade = apply_weights(self.settings, self._migration.update_to_current_suite(stored))
         row = build_row(record, grade)
         left_out = self.settings.of(self.lab.name).left_out
-        if newer := [test for test in newer_tests(self.lab, stored) if test not in left_out]:
+        if newer := [test for test in self._migration.newer_tests(stored) if test not in left_out]:
             note = f"Graded before the suite had {', '.join(newer)}. Grade this submission again."
             row = msgspec.structs.replace(row, trouble=f"{note}\n{row.trouble}".rstrip())
         return row, grade
+
+    @cached_property
+    def _migration(self) -> GradeMigration:
+        return GradeMigration(self.lab)
 
 
 def _remove_spreadsheets(folder: Path) -> list[Path]:

@@ -38,7 +38,7 @@ def arrival(evidence: Evidence, student: str) -> Arrival:
     found, lab, zone = evidence.located[student], evidence.lab, evidence.settings.zone
     receipt, seen = evidence.receipt(student), evidence.sighting(student)
     entered = evidence.rules.submitted_at.get(student)
-    time = read_arrival(found.directory, lab, zone, entered, found.others)
+    time = read_arrival(found.directory, lab, zone, entered, found.others, found.work)
     if timestamp_text(found.directory) not in (None, receipt.timestamp):
         return time  # the instructor wrote it
     if isinstance(time, datetime):

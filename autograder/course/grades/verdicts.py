@@ -13,7 +13,7 @@ from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.verdict import TestVerdict
 from autograder.course.errors import CourseError
 from autograder.course.files import EMPTY_SUBMISSION_HASH, read_optional
-from autograder.course.grades.grade_migration import as_graded, update_to_current_suite
+from autograder.course.grades.grade_migration import GradeMigration
 from autograder.course.grades.table_rows import TestScore, build_row
 from autograder.course.runner.cached_jobs import hash_inputs
 from autograder.course.runner.grade_one import build_partial_grade
@@ -119,13 +119,14 @@ def read_points(
     """
     if not (directory / "students").is_dir():
         return _read_table_only(directory, lab, settings)
-    store, update = ResultStore(directory), update_to_current_suite if migrate else as_graded
+    store, migration = ResultStore(directory), GradeMigration(lab)
+    update = migration.update_to_current_suite if migrate else migration.as_graded
     found: dict[str, Points | None] = {}
     for owner in sorted(store.others([])):
         if (record := store.read(owner)) is None:
             found[line(unquote(owner.file_name), MAX_SENTENCE)] = None
             continue
-        row = build_row(record, apply_weights(settings, update(lab, record.result.grade)))
+        row = build_row(record, apply_weights(settings, update(record.result.grade)))
         points = msgspec.convert(row, Points, from_attributes=True)
         found[row.student] = msgspec.structs.replace(
             points, settings=record.settings, default_cap=record.default_cap

@@ -39,7 +39,7 @@ from autograder.course.submissions.students import collect_with_dependencies
 from autograder.grading.grade import GradingRequest
 from autograder.grading.overlay import files_to_supply
 from autograder.grading.provenance import provenance
-from autograder.grading.tests import NotRun, lab_verdict
+from autograder.grading.tests import Listing, NotRun
 from autograder.grading.validation import find_problems
 from labs.node.hosts.confinement import OUTSIDE_SIGNALS
 
@@ -300,7 +300,7 @@ def build_partial_grade(lab: Lab, decided: Mapping[str, TestVerdict], trouble: s
     """
     why = NotRun(RunStatus.DISTURBED, describe_trouble(trouble)) if trouble else _NO_VERDICT_REASON
     truncated = {name: _truncate_evidence(test) for name, test in decided.items()}
-    graded_lab = lab_verdict(lab, truncated, lambda name: why)
+    graded_lab = Listing.of(lab).verdict(truncated, lambda name: why)
     return Grade(DISPLAY_DIR, [graded_lab], [], Provenance("", "", "", {}))
 
 

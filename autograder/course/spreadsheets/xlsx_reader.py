@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import re
 import warnings
 import zipfile
@@ -21,6 +22,7 @@ class WorkbookError(Exception):
     """A workbook is damaged or exceeds a limit. The message follows the file's name."""
 
 
+@functools.lru_cache(maxsize=1)  # several checks read the class's table before it is replaced
 def read_sheets(data: bytes) -> list[tuple[str, list[list[str]]]]:
     """Return the name and the rows of each visible sheet, without empty rows and columns.
 

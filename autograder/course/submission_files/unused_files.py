@@ -66,7 +66,7 @@ def describe_unused(
 def _used_files(lab: Lab, chosen: Mapping[str, Candidate]) -> list[str]:
     """Return the labs' own files, and the helper modules that they import, directly or indirectly."""
     used = [file for file in chosen if file in lab.files or not file.startswith(f"{lab.name}/")]
-    for file in used:
+    for file in used if len(used) < len(chosen) else ():  # most submissions have no helper
         helpers = (f"{lab.name}/{name}" for name in imported_names(chosen[file].text))
         used += [each for each in helpers if each in chosen and each not in used]
     return used

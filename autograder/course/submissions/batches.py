@@ -12,6 +12,7 @@ from typing import NamedTuple
 from autograder.base.catalog import Lab
 from autograder.course.files import hash_files, portable_path, read_json, write_json
 from autograder.course.submissions.receipts import (
+    hash_work,
     read_arrival,
     read_receipt,
     since_last_change,
@@ -30,6 +31,7 @@ class Located(NamedTuple):
         rival: A directory with different code, if the times do not show which is the later one.
         others: The directories of the student's other copies.
         digest: The hash of the files to grade, if they had to be collected to find the directory.
+        work: Their `hash_work` in that case, and otherwise None.
     """
 
     student: Student
@@ -37,6 +39,11 @@ class Located(NamedTuple):
     rival: Path | None = None
     others: tuple[Path, ...] = ()
     digest: str = ""
+    work: str | None = None
+
+    def work_digest(self, lab: Lab) -> str:
+        """Return the digest of the student's work, and collect the files only if it is unknown."""
+        return work_digest(self.directory, lab) if self.work is None else self.work
 
 
 def _list_file(results: Path) -> Path:
@@ -108,7 +115,8 @@ def _search(student: Student, lab: Lab) -> Located | None:
     except Exception:  # grading reports our bug, which must not stop the other submissions
         return Located(student, student.folder)
     has_files = submission.files or describe_unreadable(student.folder, lab)
-    located = Located(student, directory, digest=hash_files(submission.files))
+    digest, work = hash_files(submission.files), hash_work(submission, lab)
+    located = Located(student, directory, digest=digest, work=work)
     return located if has_files and is_real_directory(directory) else None
 
 
@@ -119,8 +127,8 @@ def _last_upload(copy: Located, arrived: datetime, lab: Lab, zone: tzinfo | None
 
 def _choose(copies: Sequence[Located], lab: Lab, zone: tzinfo | None) -> Located:
     """Choose the latest code, in the copy since which it has been unchanged."""
-    code = {each: work_digest(each.directory, lab) for each in copies}
-    arrivals = {each: read_arrival(each.directory, lab, zone) for each in copies}
+    code = {each: each.work_digest(lab) for each in copies}
+    arrivals = {each: read_arrival(each.directory, lab, zone, work=code[each]) for each in copies}
     times = {each: time for each, time in arrivals.items() if isinstance(time, datetime)}
     if len(times) < len(copies):
         chosen, *unordered = copies

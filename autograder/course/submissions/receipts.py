@@ -237,8 +237,12 @@ def read_arrival(
     zone: tzinfo | None,
     entered: datetime | None = None,
     others: Sequence[Path] = (),
+    work: str | None = None,
 ) -> Arrival:
-    """Return the recorded time of a submission's code. `entered` is checked, but not applied."""
+    """Return the recorded time of a submission's code. `entered` is checked, but not applied.
+
+    `work` is the directory's `work_digest`, if the caller already has it.
+    """
     name = f"the {lab.assignment} submission"
     try:
         receipt, *copies = (read_receipt(each, lab) for each in (directory, *others))
@@ -246,16 +250,14 @@ def read_arrival(
         return UnknownTime(f"the receipt of {name} is unreadable", str(error), True)
     confirm = f"`autograder confirm-time --lab {lab.assignment} STUDENT`"
     tied = _tied_code([receipt, *copies], entered)
-    if tied is not None and tied != work_digest(directory, lab):
-        remedy = f"Update or remove submitted_at, or keep it with {confirm}"
-        return UnknownTime(f"{name} has changed since its time was entered", remedy, True)
     text, origin = timestamp_text(directory), TIMESTAMP
     is_recorded = receipt.versions and text in (None, receipt.timestamp)
-    if is_recorded and work_digest(directory, lab) not in (
-        receipt.versions[-1].files,
-        receipt.confirmed,
-        "",
-    ):
+    if work is None and (tied is not None or is_recorded):
+        work = work_digest(directory, lab)
+    if tied is not None and tied != work:
+        remedy = f"Update or remove submitted_at, or keep it with {confirm}"
+        return UnknownTime(f"{name} has changed since its time was entered", remedy, True)
+    if is_recorded and work not in (receipt.versions[-1].files, receipt.confirmed, ""):
         remedy = f"{ENTER_TIME}, or keep {receipt.date or 'the recorded time'} with {confirm}"
         return UnknownTime(f"{name} was edited after it was collected", remedy)
     # Without a zone, only the timestamp records how the importing computer read a local time.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import hashlib
 import os
 import re
@@ -167,11 +168,17 @@ def lab_dependencies(lab: Lab) -> set[str]:
     visited: set[str] = set()
     pending = {lab.name}
     while pending:
-        name = pending.pop()
-        visited.add(name)
-        paths = [*LABS[name].given_dir.rglob("*.py"), *LABS[name].suite_dir.glob("apps/*.py")]
-        sources = [path.read_text(encoding="utf-8") for path in paths]
-        pending |= {
-            module for source in sources for module in _IMPORT.findall(source)
-        } & LABS.keys() - visited
+        each = LABS[pending.pop()]
+        visited.add(each.name)
+        imports = _imports if each.directory else _built_in_imports
+        pending |= imports(each.given_dir, each.suite_dir) & LABS.keys() - visited
     return visited - {lab.name}
+
+
+def _imports(given_dir: Path, suite_dir: Path) -> frozenset[str]:
+    paths = [*given_dir.rglob("*.py"), *suite_dir.glob("apps/*.py")]
+    return frozenset(name for path in paths for name in _IMPORT.findall(path.read_text("utf-8")))
+
+
+# An own lab is read each time, because `add-lab` can replace it while the formgrader runs.
+_built_in_imports = functools.cache(_imports)

@@ -7,18 +7,19 @@ from collections.abc import Callable
 import msgspec
 import pytest
 
-from autograder.base.catalog import Lab
 from autograder.base.failure import Failure, Kind
 from autograder.base.verdict import Grade, LabVerdict, Verdict
-from autograder.course.grades.grade_migration import as_graded, update_to_current_suite
+from autograder.course.grades.grade_migration import GradeMigration
 from autograder.course.settings.course_toml import CourseSettings, apply_weights, parse_settings
 from autograder.grading.tests import list_tests, sum_up, with_weight
 from tests.course.classes import make_grade
 
 SCORED, DONOR = "test_release_given_up", "test_long_hold"
 HOLDERS = {"milestones": {"holders": {"tests": ["holders"]}}}
-Migration = Callable[[Lab, Grade], Grade]
-by_migration = pytest.mark.parametrize("migrate", [as_graded, update_to_current_suite])
+Migration = Callable[[GradeMigration, Grade], Grade]
+by_migration = pytest.mark.parametrize(
+    "migrate", [GradeMigration.as_graded, GradeMigration.update_to_current_suite]
+)
 
 
 def settings_with(**lock: object) -> CourseSettings:
@@ -38,7 +39,9 @@ def stored(has_run: bool = True) -> Grade:
 
 
 def scored(migrate: Migration, settings: CourseSettings, name: str, grade: Grade) -> LabVerdict:
-    return apply_weights(settings, migrate(settings.assignment(name), grade)).labs[0]
+    return apply_weights(settings, migrate(GradeMigration(settings.assignment(name)), grade)).labs[
+        0
+    ]
 
 
 @by_migration

@@ -23,7 +23,7 @@ from autograder.course.runner import result_store
 from autograder.course.settings.course_toml import SettingsError, parse_settings, read_settings
 from autograder.grading.course_points import for_practice, with_cap
 from autograder.grading.notebook.display import ResultsTable
-from autograder.grading.tests import lab_verdict, list_tests
+from autograder.grading.tests import Listing, list_tests
 from autograder.report.summary import describe_total
 from tests.course.classes import LOCK, result
 from tests.course.grades.evidence.steps import run
@@ -82,7 +82,7 @@ def in_practice(settings, made):
     )
     decided = {test.name: test for test in made.grade.labs[0].tests}
     lab = for_practice(LOCK, Path()).lab
-    return with_cap(lab_verdict(lab, decided, str), lab.safety_cap)
+    return with_cap(Listing.of(lab).verdict(decided, str), lab.safety_cap)
 
 
 @pytest.mark.parametrize("value", ["0.7", "1", '"70%"', "101", "-5", "false", "nan"])
