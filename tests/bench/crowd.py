@@ -1,4 +1,9 @@
-"""The CPU time of a node step in a large cluster, relative to a small one."""
+"""The CPU time of a node step in a large cluster, relative to a small one.
+
+A step does the same work in both. But every node is a process with its own copy of the pages that it
+uses, and among many nodes those have left the processor's caches before its next step. The ratio
+therefore depends on the size of the caches, and falls when other programs evict them for both sides.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +15,7 @@ from tests.bench.harness import Harness, MeteredHost, Test, cpu_seconds, first_c
 from tests.bench.results import Row, at_most, interleave, ratio
 
 FEW, MANY = 3, 50
+LIMIT = 2.5
 
 
 def measure(quick: bool) -> list[Row]:
@@ -23,7 +29,7 @@ def measure(quick: bool) -> list[Row]:
         )
     note = f"{1e6 * median(many):.0f} µs, {1e6 * median(few):.0f} µs"
     label = f"CPU time per step, {MANY} nodes / {FEW}"
-    return [Row(label, ratio(many, few), "times", at_most(1.5), note)]
+    return [Row(label, ratio(many, few), "times", at_most(LIMIT), note)]
 
 
 def chatter(number: int, seconds: float) -> Test[float]:

@@ -55,3 +55,6 @@ LONG = (
     "test_work_is_finished",
     "test_wrong_group_is_no_answer",
 )
+
+# The target that `make bench` checks. Grading takes about 90,000 steps and 550 starts of nodes.
+GRADING_SECONDS = 25
