@@ -29,7 +29,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
         page: The name of its page in `book/`, without the suffix.
         text: The goal in Markdown, with a line per paragraph, and without demos, hints and rules.
         files: The files to edit, such as "raft/log.py", with the most important one first.
-        stubs: The stubs that no earlier step fills in, such as "raft/log.py:Log.vote".
+        stubs: The stubs that no earlier step fills in, such as "raft/raft.py:Raft.term".
         tests: The names of the tests that must pass.
         rules: The labels of the handout's rules that those tests enforce.
         is_review: Whether the step adds no feature, and only tests earlier steps more thoroughly.

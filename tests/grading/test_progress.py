@@ -49,12 +49,13 @@ def stop_at(root, step):
 @pytest.mark.parametrize(
     ("written", "failing", "stage"),
     [
-        ("3A.6", "3B.1", Stage.UNWRITTEN),  # all of its stubs remain
+        ("3B.2", "3B.3", Stage.UNWRITTEN),  # all of its stubs remain
+        ("3A.6", "3B.1", Stage.UNWRITTEN),  # it has no stubs, but nothing reads `leader_commit`
         ("3A.3", "3A.3", Stage.WRITTEN),
         ("3A.3", "3A.4", Stage.UNWRITTEN),  # it has no stubs, but nothing counts a vote
         ("3A.4", "3A.4", Stage.UNKNOWN),
         ("3A.4", "3A.5", Stage.UNKNOWN),
-        ("3B.1", "3A.4", Stage.WRITTEN),  # a later step is written
+        ("3B.3", "3A.4", Stage.WRITTEN),  # a later step is written
         ("3A.5", "3A.6", Stage.WRITTEN),  # it needs no new code
     ],
 )
@@ -112,12 +113,13 @@ def test_syntax_error_in_a_file_that_no_test_has_loaded_is_reported(tmp_path):
 
 
 def test_half_written_step_lists_its_stubs_beside_its_failure(tmp_path):
-    log = write_program("raft", "3A.6", tmp_path) / "raft/log.py"
-    log.write_text(log.read_text().replace('Error("Log.append is not implemented")', "Error"))
-    progress = progress_of_run(RAFT, tmp_path, verdicts(RAFT, "3B.1"))
+    raft = write_program("raft", "3A.1", tmp_path) / "raft/raft.py"
+    stub = 'raise NotImplementedError("Raft.term is not implemented")'
+    raft.write_text(raft.read_text().replace("return self.log.current_term", stub))
+    progress = progress_of_run(RAFT, tmp_path, verdicts(RAFT, "3A.1"))
     report = progress_report("raft", "", progress, [], 1000)
     assert "Problem 1" in report
-    assert "Log.term_at (raft/log.py:" in report
+    assert "Raft.term (raft/raft.py:" in report
 
 
 def test_step_that_passed_before_is_broken_unless_the_student_starts_over(tmp_path):

@@ -12,6 +12,9 @@ Inside a function, a region is replaced by a `NotImplementedError` that names th
 class or module, it is replaced by a comment. The hint after the colon also becomes a comment.
 Everything outside regions is copied unchanged. A region may not hide a public signature or docstring.
 
+Some public names are only the solution's design, such as a message that no test sends. A region that
+opens with `# BEGIN SOLUTION AND INTERFACE` may hide them, so that a stub leaves that design open.
+
 Start with `build` in `generate.py`, which also generates each lab's notebook, hints and steps. The result
 is committed, and a test regenerates it.
 """

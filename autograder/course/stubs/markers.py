@@ -31,12 +31,16 @@ class RegionError(Exception):
 
 @dataclass(frozen=True)
 class Region:
-    """A pair of markers. `begin` and `end` are their line numbers, counted from 1."""
+    """A pair of markers. `begin` and `end` are their line numbers, counted from 1.
+
+    Only a region that opens with `# BEGIN SOLUTION AND INTERFACE` may hide public names.
+    """
 
     begin: int
     end: int
     indent: str
     hint: str
+    hides_interface: bool
 
 
 def find_regions(lines: Sequence[str]) -> Iterator[Region]:
@@ -52,14 +56,16 @@ def find_regions(lines: Sequence[str]) -> Iterator[Region]:
         elif marker["indent"] != opened["indent"]:
             raise RegionError(line, f"indent this marker like the matching one in line {begin}.")
         else:
-            yield Region(begin, line, opened["indent"], opened["hint"] or "")
+            hint, hides_interface = opened["hint"] or "", bool(opened["interface"])
+            yield Region(begin, line, opened["indent"], hint, hides_interface)
             opened = None
     if opened:
         raise RegionError(begin, "this marker has no matching END SOLUTION.")
 
 
 _MARKER = re.compile(
-    r"(?P<indent>\s*)# (?:BEGIN SOLUTION(?:: (?P<hint>\S.*))?|(?P<end>END SOLUTION))"
+    r"(?P<indent>\s*)# (?:BEGIN SOLUTION(?P<interface> AND INTERFACE)?(?:: (?P<hint>\S.*))?"
+    r"|(?P<end>END SOLUTION))"
 )
 _HELP = (
     "this resembles a marker; write `# BEGIN SOLUTION`, `# BEGIN SOLUTION: a hint` or "

@@ -143,7 +143,7 @@ def _reject_hidden_docstring(cut: Cut) -> None:
 
 
 def _reject_hidden_name(cut: Cut) -> None:
-    if cut.block.in_function or not cut.block.is_public:
+    if cut.region.hides_interface or cut.block.in_function or not cut.block.is_public:
         return
     for statement in cut.statements:
         for line, name in _public_names(statement):

@@ -5,7 +5,7 @@ the part that it checks. Its text is its goal, except for one `{approach}` direc
 dropdowns titled "Hint: ...", and its rules are the parts of the handout that its tests cite.
 
 A stub belongs to the first step that edits its file, unless a later step's check has an option such as
-`:fills: [Log.append]`. The option `:uses:` and the tag `review` set a `Step`'s `uses` and `is_review`.
+`:fills: [Raft.submit]`. The option `:uses:` and the tag `review` set a `Step`'s `uses` and `is_review`.
 """
 
 from __future__ import annotations

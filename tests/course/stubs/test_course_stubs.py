@@ -11,6 +11,7 @@ import pytest
 PROJECT = Path(__file__).resolve().parents[3]
 SOLUTIONS, LABS = PROJECT / "solutions", PROJECT / "labs"
 MIN_REVEALING_LENGTH = 25  # shorter lines cannot reveal a solution
+HIDDEN_INTERFACE = re.compile(r"(?s)# BEGIN SOLUTION AND INTERFACE.*?# END SOLUTION")
 
 SOURCES = sorted(path.relative_to(SOLUTIONS).as_posix() for path in SOLUTIONS.glob("*/**/*.py"))
 
@@ -23,7 +24,8 @@ def test_there_are_solutions_with_regions() -> None:
 
 @pytest.mark.parametrize("source", SOURCES)
 def test_a_stub_has_the_public_signatures_of_its_solution(source: str) -> None:
-    solution, stub = (ast.parse(text(root / source)) for root in (SOLUTIONS, LABS))
+    solution = ast.parse(HIDDEN_INTERFACE.sub("", text(SOLUTIONS / source)))
+    stub = ast.parse(text(LABS / source))
     assert list(outline(stub)) == list(outline(solution))
 
 

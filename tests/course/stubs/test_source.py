@@ -119,6 +119,11 @@ def test_regions_of_a_class_and_of_a_module_become_comments() -> None:
     ''')
 
 
+def test_a_region_may_hide_an_interface_if_its_marker_says_so() -> None:
+    source = "# BEGIN SOLUTION AND INTERFACE: Your messages.\nclass News: ...\n# END SOLUTION\n"
+    assert stub_source(source, "a.py") == "# Your messages.\n# Your code here.\n"
+
+
 def test_imports_become_a_comment() -> None:
     assert stub("""
         import os
