@@ -4,12 +4,16 @@ A page contains both forms of whatever depends on the mode, with the classes `wh
 `when-design`: each `{approach}`, the design notes, and the link to the notebook. A pair of radio buttons
 below the title decides which form `page.css` displays. So switching needs no script, and
 `mode_switch.js` only stores the choice. The workspace copies all of this from the built page.
+
+A chapter's `{spoiler}` is different, because the passage that it folds may have cells, which cannot be
+nested or copied. It is an empty fold, and `page.css` hides the rest of its section while it is closed.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from html import escape
 from pathlib import Path
 from string import Template
 from typing import Any
@@ -24,6 +28,10 @@ from book.tooling.dropdowns import dropdown, dropdown_title
 
 SWITCH, SCRIPT = (Path(__file__).with_name(f"mode_switch.{kind}") for kind in ("html", "js"))
 _HINT = "Hint: "  # the start of a dropdown's title
+_STEPS_EFFECT = (
+    "Show our approach to each step, or fold it into the hints and work from the goal alone."
+)
+_CHAPTER_EFFECT = "Show the passages that solve the lab, or fold them until you have tried it."
 _NOTEBOOK_LINK = re.compile(
     r'<a class="(?P<classes>reference download[^"]*)"(?P<address>[^>]* href="[^"]*_downloads/\w+)/'
     r'(?P<rest>[^"/]+\.ipynb".*?</a>)',
@@ -34,6 +42,7 @@ _NOTEBOOK_LINK = re.compile(
 def setup(app: Sphinx) -> dict[str, bool]:
     """Register the extension."""
     app.add_directive("approach", Approach)
+    app.add_directive("spoiler", Spoiler)
     app.connect("doctree-read", _move_approaches_to_hints)
     app.connect("doctree-read", _add_switch)
     app.connect("html-page-context", _link_to_both_notebooks)
@@ -61,6 +70,22 @@ class Approach(SphinxDirective):
         return [shown, folded]
 
 
+class Spoiler(SphinxDirective):
+    """`{spoiler} step 2 of the lab`: the rest of this section solves that step.
+
+    The mode "Design it yourself" folds the passage, and so does an edition without approaches.
+    """
+
+    required_arguments = 1
+    final_argument_whitespace = True
+
+    def run(self) -> list[nodes.Node]:
+        classes = "spoiler when-design" if self.config.book_approaches else "spoiler"
+        title = escape(f"Spoiler: the rest of this section solves {self.arguments[0]}")
+        html = f'<details class="{classes}"><summary>{title}</summary></details>'
+        return [nodes.raw("", html, format="html", is_spoiler=True)]
+
+
 def _move_approaches_to_hints(app: Sphinx, tree: nodes.document) -> None:
     """Put each folded approach above its step's first hint, or else at the end of the step's own text."""
     for folded in list(tree.findall(nodes.container)):
@@ -78,12 +103,16 @@ def _move_approaches_to_hints(app: Sphinx, tree: nodes.document) -> None:
 
 def _add_switch(app: Sphinx, tree: nodes.document) -> None:
     title = tree.next_node(nodes.title)
-    if not title or not any("when-guided" in n["classes"] for n in tree.findall(nodes.container)):
+    has_steps = any("when-guided" in each["classes"] for each in tree.findall(nodes.container))
+    has_spoiler = any(each.get("is_spoiler") for each in tree.findall(nodes.raw))
+    if not (title and (has_steps or has_spoiler) and app.config.book_approaches):
         return
     for file in (SWITCH, SCRIPT):
         app.env.note_dependency(str(file))
     checked = {str(mode): "checked" if mode == app.config.book_mode else "" for mode in MODES}
-    html = Template(SWITCH.read_text("utf-8")).substitute(checked, script=SCRIPT.read_text("utf-8"))
+    effect = _STEPS_EFFECT if has_steps else _CHAPTER_EFFECT
+    switch = Template(SWITCH.read_text("utf-8"))
+    html = switch.substitute(checked, effect=effect, script=SCRIPT.read_text("utf-8"))
     title.parent.insert(title.parent.index(title) + 1, nodes.raw("", html, format="html"))
 
 
