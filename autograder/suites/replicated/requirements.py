@@ -210,7 +210,7 @@ SAME_REPLY = Requirement(
 EXECUTED_ONCE = Requirement(
     EXACTLY_ONCE,
     Kind.SAFETY,
-    "A server executes each new put, append or get as rule 1 describes, and a duplicate changes nothing.",
+    "A server executes each new put, append or get as rule 10 describes, and a duplicate changes nothing.",
     "exactly-once execution",
 )
 RESTORES_TABLE = Requirement(

@@ -112,7 +112,7 @@ async def _write_from_many_clients(group: OnceGroup, number: int = _OTHER_CLIENT
 
 
 @points(3)
-@enforces(1, 5)
+@enforces(1, 5, 10)
 @enforces(section=_INVARIANTS)
 async def test_next_leader_knows_what_was_answered(cluster: Cluster) -> None:
     """A duplicate is not executed again and gets the original reply, even from a later leader."""
@@ -125,7 +125,7 @@ async def test_next_leader_knows_what_was_answered(cluster: Cluster) -> None:
 
 
 @points(2)
-@enforces(6)
+@enforces(6, 10)
 @enforces(section=_INVARIANTS)
 async def test_snapshot_knows_what_was_answered(cluster: Cluster) -> None:
     """The snapshot includes the deduplication table, however large it is.
@@ -180,6 +180,7 @@ _SCHEDULES: dict[str, Schedule] = {
 
 
 @points(2)
+@enforces(10)
 @enforces(section=_INVARIANTS)
 async def test_duplicates_in_flight(cluster: Cluster) -> None:
     """A write is executed exactly once, even if its retry arrives before the first attempt's outcome.
@@ -235,7 +236,7 @@ async def _retry_lost_entry(group: OnceGroup, type: str) -> None:
 
 
 @points(1)
-@enforces(7)
+@enforces(7, 11)
 @enforces(section=_INVARIANTS)
 async def test_retry_is_the_same_operation(cluster: Cluster) -> None:
     """A clerk's retry after a timeout, a pause or Deposed is not executed again.
@@ -288,6 +289,7 @@ def _has_type(type: str, message: Message) -> bool:
 
 
 @points(2)
+@enforces(11)
 @enforces(section=_INVARIANTS)
 async def test_clerks_of_a_restarted_process(cluster: Cluster) -> None:
     """A restarted client process has new clerks, and no server confuses them with the old ones."""
@@ -301,6 +303,7 @@ async def test_clerks_of_a_restarted_process(cluster: Cluster) -> None:
 
 
 @points(1)
+@enforces(11)
 @enforces(section=_INVARIANTS)
 async def test_given_up(cluster: Cluster) -> None:
     """A canceled write is executed at most once, and the clerk's next write is a new operation."""
@@ -321,6 +324,7 @@ async def test_given_up(cluster: Cluster) -> None:
 
 
 @points(3)
+@enforces(10, 11)
 @enforces(section=_INVARIANTS)
 async def test_each_append_is_done_once(cluster: Cluster) -> None:
     """Each append is executed exactly once, despite crashes, partitions and snapshots."""
