@@ -5,7 +5,7 @@ from labs.node import CallTimeout, Node, Request
 from exactly_once.messages import Append, Get, Put
 
 FIRST_TIMEOUT = 0.1  # seconds to wait for the reply to the first attempt
-LONGEST_TIMEOUT = 3.2  # seconds; the timeout doubles after each attempt, up to this limit
+LONGEST_TIMEOUT = 3.2  # seconds; from step 4 on, the longest wait for the reply to a retry
 
 # Your code here.
 
@@ -33,5 +33,4 @@ class Clerk:
         """Append `value` to the key's value and return the previous value."""
         raise NotImplementedError("Clerk.append is not implemented")
 
-    # Helpers: a sequence number per operation, and a retry loop.
     # Your code here.

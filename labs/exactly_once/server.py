@@ -11,9 +11,7 @@ from exactly_once.messages import Append, AppendOk, Get, GetOk, OldRequest, Put,
 class Server(Node):
     """A key/value server with a deduplication table. A missing key reads as the empty string.
 
-    For each client that has called put or append, the server remembers only the latest operation,
-    and keeps its result until the client's next request arrives. It keeps nothing for a client
-    that has only called get.
+    From step 5 on, its memory is limited by rule 6 of the handout.
     """
 
     def __init__(self) -> None:
@@ -22,7 +20,7 @@ class Server(Node):
     @handler
     async def get(self, request: Get) -> GetOk:
         """Return the key's current value. Reads are safe to repeat, so duplicates run again."""
-        # A get also counts as the client's next request (rule 6).
+        # Rule 6 and the handout's invariants also apply to a get.
         raise NotImplementedError("Server.get is not implemented")
 
     @handler

@@ -49,21 +49,12 @@ class Read(Request[ReadOk]):
     """A client's request for the messages that a node knows."""
 
 
-@dataclass(frozen=True)
-class GossipOk(Message):
-    """The acknowledgment that the neighbor has stored the messages durably."""
-
-
-@dataclass(frozen=True)
-class Gossip(Request[GossipOk]):
-    """Messages from a neighbor. Clients never send this request, so you may change it."""
-
-    from_: str
-    messages: list[int]
+# The messages between your nodes.
+# Your code here.
 
 
 class BroadcastNode(Node):
-    """A node that stores messages and forwards them to its neighbors.
+    """A node that stores messages and delivers them to the other nodes.
 
     It may crash at any moment, and recovers every acknowledged message from its disk.
     """
@@ -72,18 +63,17 @@ class BroadcastNode(Node):
         raise NotImplementedError("BroadcastNode.__init__ is not implemented")
 
     async def main(self) -> None:
-        """Resume the deliveries that a crash interrupted. This runs after each start."""
-        # If acknowledgments are not stored, neighbors need every message again.
+        """Run the background work after each start. The node exits if this method returns."""
         raise NotImplementedError("BroadcastNode.main is not implemented")
 
     @handler
     async def topology(self, request: Topology) -> TopologyOk:
-        """Record this node's neighbors, and send them all messages known so far."""
+        """Acknowledge the suggested topology, which you may use or ignore."""
         raise NotImplementedError("BroadcastNode.topology is not implemented")
 
     @handler
     async def broadcast(self, request: Broadcast) -> BroadcastOk:
-        """Store a message durably, start forwarding it, and acknowledge it without waiting."""
+        """Store a message durably, start its delivery, and acknowledge it without waiting."""
         raise NotImplementedError("BroadcastNode.broadcast is not implemented")
 
     @handler
@@ -91,10 +81,5 @@ class BroadcastNode(Node):
         """Return all messages that this node knows."""
         raise NotImplementedError("BroadcastNode.read is not implemented")
 
-    @handler
-    async def gossip(self, request: Gossip) -> GossipOk:
-        """Store a neighbor's messages, and forward the new ones to the other neighbors."""
-        # Once this node acknowledges a message, the sender stops retrying.
-        raise NotImplementedError("BroadcastNode.gossip is not implemented")
-
+    # Handlers for your messages, and helper methods.
     # Your code here.

@@ -48,40 +48,18 @@ class Read(Request[ReadOk]):
     """A client's request for the messages that a node knows."""
 
 
-# Clients never send the following messages, so you may change them.
-
-
-@dataclass(frozen=True)
-class News(Message):
-    """Log segments. `parts` maps each log's owner to a start index and the messages from there."""
-
-    parts: dict[str, tuple[int, list[int]]]
-
-
-@dataclass(frozen=True)
-class Digest(Message):
-    """The sender's version vector: the length of its gap-free prefix of each log.
-
-    A receiver that has more messages sends them back.
-    """
-
-    from_: str
-    counts: dict[str, int]
+# The messages between your nodes.
+# Your code here.
 
 
 class FastBroadcast(Node):
-    """A node that replicates one log per node, of the messages that clients sent to that node.
-
-    Its own log is written to disk before any other node sees it. After a crash, it fetches the
-    other logs again.
-    """
+    """A node that delivers each message to every other node as early as it can."""
 
     def __init__(self) -> None:
         raise NotImplementedError("FastBroadcast.__init__ is not implemented")
 
     async def main(self) -> None:
-        """Run anti-entropy in the background, to recover lost messages."""
-        # Send a digest to a random peer at regular intervals.
+        """Run the background work after each start. The node exits if this method returns."""
         raise NotImplementedError("FastBroadcast.main is not implemented")
 
     @handler
@@ -99,16 +77,7 @@ class FastBroadcast(Node):
         """Return all messages that this node knows."""
         raise NotImplementedError("FastBroadcast.read is not implemented")
 
-    @handler
-    async def news(self, request: News) -> None:
-        """Store the new messages."""
-        raise NotImplementedError("FastBroadcast.news is not implemented")
-
-    @handler
-    async def digest(self, request: Digest) -> None:
-        """Send the messages that the sender lacks, and request those that this node lacks."""
-        raise NotImplementedError("FastBroadcast.digest is not implemented")
-
+    # Handlers for your messages, and helper methods.
     # Your code here.
 
 

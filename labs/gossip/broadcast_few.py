@@ -49,45 +49,18 @@ class Read(Request[ReadOk]):
     """A client's request for the messages that a node knows."""
 
 
-# Clients never send the following messages, so you may change them.
-
-
-@dataclass(frozen=True)
-class News(Message):
-    """Log segments. `parts` maps each log's owner to a start index and the messages from there.
-
-    `counts` is the sender's version vector: the length of its gap-free prefix of each log.
-    `pass_on` asks the receiver to act as the hub and forward the segments to all nodes.
-    """
-
-    from_: str
-    counts: dict[str, int]
-    parts: dict[str, tuple[int, list[int]]]
-    pass_on: bool = False
-
-
-@dataclass(frozen=True)
-class Digest(Message):
-    """The sender's version vector. A receiver that has more messages sends them back."""
-
-    from_: str
-    counts: dict[str, int]
+# The messages between your nodes.
+# Your code here.
 
 
 class FewBroadcast(Node):
-    """A node that replicates one log per node, of the messages that clients sent to that node.
-
-    Its own log is written to disk before any other node sees it. After a crash, it fetches the
-    other logs again. Any node acts as a hub when it is asked to forward messages. All nodes use the
-    first node as their hub for as long as it keeps forwarding.
-    """
+    """A node that delivers each message to every other node with little traffic."""
 
     def __init__(self) -> None:
         raise NotImplementedError("FewBroadcast.__init__ is not implemented")
 
     async def main(self) -> None:
-        """Run anti-entropy in the background, to recover lost messages."""
-        # If no peer has been seen to be up to date for a while, send a digest.
+        """Run the background work after each start. The node exits if this method returns."""
         raise NotImplementedError("FewBroadcast.main is not implemented")
 
     @handler
@@ -105,18 +78,7 @@ class FewBroadcast(Node):
         """Return all messages that this node knows."""
         raise NotImplementedError("FewBroadcast.read is not implemented")
 
-    @handler
-    async def news(self, request: News) -> None:
-        """Store the new messages, and detect any that are missing."""
-        # A hub's batch has gone to every node; other segments need forwarding.
-        raise NotImplementedError("FewBroadcast.news is not implemented")
-
-    @handler
-    async def digest(self, request: Digest) -> None:
-        """Send the messages that the sender lacks, and request those that this node lacks."""
-        # Other nodes may lack the same messages as the sender.
-        raise NotImplementedError("FewBroadcast.digest is not implemented")
-
+    # Handlers for your messages, and helper methods.
     # Your code here.
 
 

@@ -48,7 +48,6 @@ class Counter(Node):
     """
 
     def __init__(self) -> None:
-        # If all nodes write their sums to one key, which updates can be lost?
         raise NotImplementedError("Counter.__init__ is not implemented")
 
     @handler

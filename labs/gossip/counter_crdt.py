@@ -35,12 +35,8 @@ class Read(Request[ReadOk]):
     """A request for the value of the counter."""
 
 
-@dataclass(frozen=True)
-class Merge(Message):
-    """The sender's state: the sum of the additions made at each node."""
-
-    counts: dict[str, int]
-
+# The message between your replicas.
+# Your code here.
 
 PERIOD = 0.3  # seconds between gossip rounds
 
@@ -64,13 +60,9 @@ class GrowOnlyCounter(Node):
         """Return the sum of all nodes' additions, as far as this replica knows them."""
         raise NotImplementedError("GrowOnlyCounter.read is not implemented")
 
-    @handler
-    async def merge(self, message: Merge) -> None:
-        """Merge another replica's state. These messages may be duplicated, delayed or lost."""
-        # A node's sum only grows, so the greater value is the newer one.
-        raise NotImplementedError("GrowOnlyCounter.merge is not implemented")
+    # A handler for your message.
+    # Your code here.
 
     async def main(self) -> None:
-        """Send this replica's state to the others periodically, forever."""
-        # Repeating the whole state makes up for lost messages.
+        """Run the background work after each start. The node exits if this method returns."""
         raise NotImplementedError("GrowOnlyCounter.main is not implemented")

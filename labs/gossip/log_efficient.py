@@ -1,9 +1,8 @@
 """Kafka-style logs on several nodes, using at most four messages per operation on average.
 
 The guarantees of `log.py` hold at every node. A poll may lag briefly but never skips a message.
-Committed offsets never lag. Acknowledged updates are stored on `self.disk`, where they survive
-crashes and power loss. During a partition, a node rejects or delays the operations that need
-another node, and a poll either returns the local messages or is rejected.
+Committed offsets never lag. Acknowledged updates survive crashes and power loss. During a
+partition, a node may reject or delay the operations that need another node.
 """
 
 from __future__ import annotations
@@ -79,48 +78,18 @@ class ListCommittedOffsets(Request[ListCommittedOffsetsOk]):
     keys: list[str]
 
 
-# Clients never send the following messages, so you may change them.
-
-
-@dataclass(frozen=True)
-class AppendOk(Message):
-    """The offset at which the message was appended."""
-
-    offset: int
-
-
-@dataclass(frozen=True)
-class Append(Request[AppendOk]):
-    """A request to a key's owner to append a message. The tag identifies duplicates."""
-
-    key: str
-    msg: Any
-    tag: int
-
-
-@dataclass(frozen=True)
-class FetchOk(Message):
-    """The messages of each key that the requester lacks, in order."""
-
-    news: dict[str, list[Any]]
-
-
-@dataclass(frozen=True)
-class Fetch(Request[FetchOk]):
-    """A request to an owner for new messages. `known` is the local length of each of its logs."""
-
-    known: dict[str, int]
+# The messages between your nodes.
+# Your code here.
 
 
 class EfficientLog(Node):
     """A node that serves requests for all keys."""
 
     def __init__(self) -> None:
-        # Each key has one owner, which assigns and commits its offsets.
         raise NotImplementedError("EfficientLog.__init__ is not implemented")
 
     async def main(self) -> None:
-        """Run the node's background work."""
+        """Run the background work after each start. The node exits if this method returns."""
         raise NotImplementedError("EfficientLog.main is not implemented")
 
     @handler
@@ -131,13 +100,11 @@ class EfficientLog(Node):
             Unavailable: The message is not in the log and never will be.
             CallTimeout: The message may be in the log, or may be appended later.
         """
-        # If another node owns the key, forward the request, with retries.
         raise NotImplementedError("EfficientLog.append_message is not implemented")
 
     @handler
     async def poll(self, request: Poll) -> PollOk:
         """Return each key's messages from the given offset on, in order and with none skipped."""
-        # A node's copy of a log is always a gap-free prefix.
         raise NotImplementedError("EfficientLog.poll is not implemented")
 
     @handler
@@ -150,7 +117,6 @@ class EfficientLog(Node):
             Unavailable: None of the offsets were committed.
             CallTimeout: Some of the offsets may be committed.
         """
-        # Each owner stores the committed offsets of its keys.
         raise NotImplementedError("EfficientLog.commit_offsets is not implemented")
 
     @handler
@@ -160,19 +126,7 @@ class EfficientLog(Node):
         Raises:
             Unavailable, CallTimeout: The current offsets could not be determined.
         """
-        # A cached offset might be too low.
         raise NotImplementedError("EfficientLog.list_committed_offsets is not implemented")
 
-    @handler
-    async def append_as_owner(self, request: Append) -> AppendOk:
-        """Append a message that another node forwarded, unless it is a duplicate."""
-        # Store the tag on disk together with the message.
-        raise NotImplementedError("EfficientLog.append_as_owner is not implemented")
-
-    @handler
-    async def fetch(self, request: Fetch) -> FetchOk:
-        """Return the messages of this node's keys that the requester lacks."""
-        raise NotImplementedError("EfficientLog.fetch is not implemented")
-
-    # Your helper methods.
+    # Handlers for your messages, and helper methods.
     # Your code here.

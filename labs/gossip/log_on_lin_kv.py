@@ -85,7 +85,6 @@ class ListCommittedOffsets(Request[ListCommittedOffsetsOk]):
     keys: list[str]
 
 
-# A class for this node's cached copy of a key's log.
 # Your code here.
 
 
@@ -93,7 +92,6 @@ class LogOnLinKV(Node):
     """A node that serves requests for all keys, and stores the logs in `lin-kv`."""
 
     def __init__(self) -> None:
-        # Store each log as a sequence of blocks, one lin-kv value per block.
         raise NotImplementedError("LogOnLinKV.__init__ is not implemented")
 
     @handler
@@ -110,7 +108,6 @@ class LogOnLinKV(Node):
     @handler
     async def poll(self, request: Poll) -> PollOk:
         """Return each key's messages from the given offset on, in order and with none skipped."""
-        # Cached entries never change, although newer ones may be missing.
         raise NotImplementedError("LogOnLinKV.poll is not implemented")
 
     @handler
@@ -122,7 +119,6 @@ class LogOnLinKV(Node):
         Raises:
             CallTimeout: The offsets may or may not be committed.
         """
-        # Committing an offset is idempotent, so it is safe to retry.
         raise NotImplementedError("LogOnLinKV.commit_offsets is not implemented")
 
     @handler
@@ -132,7 +128,6 @@ class LogOnLinKV(Node):
         Raises:
             CallTimeout: The current offsets could not be determined.
         """
-        # Only the store knows which offsets other nodes have committed.
         raise NotImplementedError("LogOnLinKV.list_committed_offsets is not implemented")
 
     # Your code here.

@@ -1,4 +1,4 @@
-"""A counter with increments and decrements (PN-Counter), built from two grow-only counters.
+"""A counter with increments and decrements (PN-Counter), as a CRDT.
 
 Shapiro, Preguiça, Baquero and Zawirski, "A comprehensive study of convergent and commutative
 replicated data types" (2011), specification 7.
@@ -35,12 +35,8 @@ class Read(Request[ReadOk]):
     """A request for the value of the counter."""
 
 
-@dataclass(frozen=True)
-class Merge(Message):
-    """The sender's state: for each node, the sum of its increments and of its decrements."""
-
-    counts: dict[str, tuple[int, int]]
-
+# The message between your replicas.
+# Your code here.
 
 PERIOD = 0.3  # seconds between gossip rounds
 
@@ -62,14 +58,12 @@ class PNCounter(Node):
 
     @handler
     async def read(self, request: Read) -> ReadOk:
-        """Return the increments minus the decrements, as far as this replica knows them."""
+        """Return the sum of all nodes' additions, as far as this replica knows them."""
         raise NotImplementedError("PNCounter.read is not implemented")
 
-    @handler
-    async def merge(self, message: Merge) -> None:
-        """Merge another replica's state. These messages may be duplicated, delayed or lost."""
-        raise NotImplementedError("PNCounter.merge is not implemented")
+    # A handler for your message.
+    # Your code here.
 
     async def main(self) -> None:
-        """Send this replica's state to the others periodically, forever."""
+        """Run the background work after each start. The node exits if this method returns."""
         raise NotImplementedError("PNCounter.main is not implemented")

@@ -27,27 +27,8 @@ class Txn(Request[TxnOk]):
     txn: list[Micro]
 
 
-# Clients never send the following messages, so you may change them.
-
-
-@dataclass(frozen=True)
-class Commit:
-    """A transaction's final value for each key, and its timestamp: a logical time and a node id."""
-
-    stamp: tuple[int, str]
-    values: list[tuple[int, int | None]]
-
-
-@dataclass(frozen=True)
-class ApplyOk(Message):
-    """The acknowledgment that the transactions are durable."""
-
-
-@dataclass(frozen=True)
-class Apply(Request[ApplyOk]):
-    """A request to replicate whole transactions, which may be duplicates."""
-
-    commits: list[Commit]
+# The messages between your nodes.
+# Your code here.
 
 
 class CommittedStore(Node):
@@ -57,7 +38,7 @@ class CommittedStore(Node):
         raise NotImplementedError("CommittedStore.__init__ is not implemented")
 
     async def main(self) -> None:
-        """Send the transactions committed here to every peer, until it acknowledges them."""
+        """Run the background work after each start. The node exits if this method returns."""
         raise NotImplementedError("CommittedStore.main is not implemented")
 
     @handler
@@ -71,15 +52,9 @@ class CommittedStore(Node):
         Raises:
             MalformedRequest: An operation is not a read or a write. The transaction has no effect.
         """
-        # Expose no write until the whole transaction has committed.
         raise NotImplementedError("CommittedStore.txn is not implemented")
 
-    @handler
-    async def apply(self, request: Apply) -> ApplyOk:
-        """Apply a peer's transactions."""
-        raise NotImplementedError("CommittedStore.apply is not implemented")
-
-    # Your helper methods.
+    # Handlers for your messages, and helper methods.
     # Your code here.
 
 

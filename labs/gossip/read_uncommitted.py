@@ -26,28 +26,8 @@ class Txn(Request[TxnOk]):
     txn: list[Micro]
 
 
-# Clients never send the following messages, so you may change them.
-
-
-@dataclass(frozen=True)
-class Write:
-    """A write, with its transaction's timestamp: a logical time and a node id."""
-
-    key: int
-    value: int | None
-    stamp: tuple[int, str]
-
-
-@dataclass(frozen=True)
-class StoreOk(Message):
-    """The acknowledgment that the writes are durable."""
-
-
-@dataclass(frozen=True)
-class Store(Request[StoreOk]):
-    """A request to replicate writes, which may be duplicates."""
-
-    writes: list[Write]
+# The messages between your nodes.
+# Your code here.
 
 
 class UncommittedStore(Node):
@@ -57,7 +37,7 @@ class UncommittedStore(Node):
         raise NotImplementedError("UncommittedStore.__init__ is not implemented")
 
     async def main(self) -> None:
-        """Send this node's writes to every peer, retrying until the peer acknowledges them."""
+        """Run the background work after each start. The node exits if this method returns."""
         raise NotImplementedError("UncommittedStore.main is not implemented")
 
     @handler
@@ -72,12 +52,7 @@ class UncommittedStore(Node):
         """
         raise NotImplementedError("UncommittedStore.txn is not implemented")
 
-    @handler
-    async def store(self, request: Store) -> StoreOk:
-        """Apply a peer's writes. For each key, the write with the greater timestamp wins."""
-        raise NotImplementedError("UncommittedStore.store is not implemented")
-
-    # Your helper methods.
+    # Handlers for your messages, and helper methods.
     # Your code here.
 
 

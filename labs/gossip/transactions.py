@@ -41,7 +41,6 @@ class TransactionStore(Node):
             MalformedRequest: An operation is unknown, or appends to a value that is not a list. The
                 transaction has no effect.
         """
-        # Expose no write until the transaction is valid and durable.
         raise NotImplementedError("TransactionStore.txn is not implemented")
 
 

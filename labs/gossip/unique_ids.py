@@ -21,7 +21,7 @@ class UniqueIds(Node):
     """An id generator that works without reaching other nodes. It may crash and restart."""
 
     def __init__(self) -> None:
-        # A crash erases memory, so each start of the node needs its own name.
+        # This runs again after each crash, which erases the node's memory.
         raise NotImplementedError("UniqueIds.__init__ is not implemented")
 
     @handler

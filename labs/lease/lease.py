@@ -37,7 +37,7 @@ class Clerk(Protocol):
 
 POLL = 0.05  # seconds between polls while another client holds the lease
 
-# Which value do you store, and which number increases with every holder?
+# What do you store, and where do the tokens come from?
 # Your code here.
 
 
@@ -52,7 +52,7 @@ class Lease:
 
         The token is higher than the tokens of all earlier holders of this name.
         """
-        # A lease has expired once you have seen it unchanged for `seconds`.
+        # How can this client be sure that a lease has expired?
         raise NotImplementedError("Lease.acquire is not implemented")
 
     async def release(self) -> None:

@@ -44,7 +44,7 @@ class FileStorage:
 
     def put(self, key: str, value: str, version: int) -> None:
         """See `Storage`."""
-        # Update the disk first, then memory.
+        # What must hold if the disk fails halfway through?
         raise NotImplementedError("FileStorage.put is not implemented")
 
     def items(self, prefix: str = "") -> Iterator[tuple[str, Entry]]:

@@ -14,7 +14,7 @@ from twopc.messages import Abort, Commit, Prepare, Transact, TransactOk
 
 
 class Decisions:
-    """A `StateMachine` that holds the unfinished transactions and each client's last outcome."""
+    """A `StateMachine` that holds the coordinator's state, which survives crashes and failovers."""
 
     def __init__(self) -> None:
         raise NotImplementedError("Decisions.__init__ is not implemented")

@@ -8,7 +8,7 @@ from labs.node import CallTimeout, Node, Request
 from exactly_once.messages import Append, Get, Put
 
 FIRST_TIMEOUT = 0.1  # seconds to wait for the reply to the first attempt
-LONGEST_TIMEOUT = 3.2  # seconds; the timeout doubles after each attempt, up to this limit
+LONGEST_TIMEOUT = 3.2  # seconds; from step 4 on, the longest wait for the reply to a retry
 
 # BEGIN SOLUTION
 _ReplyT = TypeVar("_ReplyT")
@@ -51,7 +51,7 @@ class Clerk:
         return reply.old
         # END SOLUTION
 
-    # BEGIN SOLUTION: Helpers: a sequence number per operation, and a retry loop.
+    # BEGIN SOLUTION
     def _next_number(self) -> int:
         """Return the sequence number for a new operation. All its attempts share that number."""
         self._number += 1

@@ -23,9 +23,7 @@ class _Session(NamedTuple):
 class Server(Node):
     """A key/value server with a deduplication table. A missing key reads as the empty string.
 
-    For each client that has called put or append, the server remembers only the latest operation,
-    and keeps its result until the client's next request arrives. It keeps nothing for a client
-    that has only called get.
+    From step 5 on, its memory is limited by rule 6 of the handout.
     """
 
     def __init__(self) -> None:
@@ -37,7 +35,7 @@ class Server(Node):
     @handler
     async def get(self, request: Get) -> GetOk:
         """Return the key's current value. Reads are safe to repeat, so duplicates run again."""
-        # BEGIN SOLUTION: A get also counts as the client's next request (rule 6).
+        # BEGIN SOLUTION: Rule 6 and the handout's invariants also apply to a get.
         last = self._sessions.get(request.client)
         # Only a later request proves that the client no longer needs the saved result.
         if last is not None and request.number > last.number:

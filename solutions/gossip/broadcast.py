@@ -65,6 +65,7 @@ class Read(Request[ReadOk]):
     """A client's request for the messages that a node knows."""
 
 
+# BEGIN SOLUTION AND INTERFACE: The messages between your nodes.
 @dataclass(frozen=True)
 class GossipOk(Message):
     """The acknowledgment that the neighbor has stored the messages durably."""
@@ -72,14 +73,17 @@ class GossipOk(Message):
 
 @dataclass(frozen=True)
 class Gossip(Request[GossipOk]):
-    """Messages from a neighbor. Clients never send this request, so you may change it."""
+    """Messages from a neighbor."""
 
     from_: str
     messages: list[int]
 
 
+# END SOLUTION
+
+
 class BroadcastNode(Node):
-    """A node that stores messages and forwards them to its neighbors.
+    """A node that stores messages and delivers them to the other nodes.
 
     It may crash at any moment, and recovers every acknowledged message from its disk.
     """
@@ -95,8 +99,9 @@ class BroadcastNode(Node):
         # END SOLUTION
 
     async def main(self) -> None:
-        """Resume the deliveries that a crash interrupted. This runs after each start."""
-        # BEGIN SOLUTION: If acknowledgments are not stored, neighbors need every message again.
+        """Run the background work after each start. The node exits if this method returns."""
+        # BEGIN SOLUTION
+        # Acknowledgments are not stored, so after a crash the neighbors need every message again.
         for neighbor in self._pending:
             self._start_sender(neighbor)
         await super().main()
@@ -104,7 +109,7 @@ class BroadcastNode(Node):
 
     @handler
     async def topology(self, request: Topology) -> TopologyOk:
-        """Record this node's neighbors, and send them all messages known so far."""
+        """Acknowledge the suggested topology, which you may use or ignore."""
         # BEGIN SOLUTION
         self._record({"neighbours": request.topology.get(self.id, [])})
         return TopologyOk()
@@ -112,7 +117,7 @@ class BroadcastNode(Node):
 
     @handler
     async def broadcast(self, request: Broadcast) -> BroadcastOk:
-        """Store a message durably, start forwarding it, and acknowledge it without waiting."""
+        """Store a message durably, start its delivery, and acknowledge it without waiting."""
         # BEGIN SOLUTION
         self._record({"messages": [request.message]})
         return BroadcastOk()
@@ -125,16 +130,14 @@ class BroadcastNode(Node):
         return ReadOk(sorted(self._known))
         # END SOLUTION
 
+    # BEGIN SOLUTION AND INTERFACE: Handlers for your messages, and helper methods.
     @handler
     async def gossip(self, request: Gossip) -> GossipOk:
         """Store a neighbor's messages, and forward the new ones to the other neighbors."""
-        # BEGIN SOLUTION: Once this node acknowledges a message, the sender stops retrying.
         if unseen := [each for each in request.messages if each not in self._known]:
             self._record({"messages": unseen, "from": [request.from_]})
         return GossipOk()
-        # END SOLUTION
 
-    # BEGIN SOLUTION
     def _record(self, entry: _Entry) -> None:
         """Write an entry to the journal, apply it, and start the deliveries that it requires."""
         self._journal.add(entry)

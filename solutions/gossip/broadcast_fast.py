@@ -67,9 +67,7 @@ class Read(Request[ReadOk]):
     """A client's request for the messages that a node knows."""
 
 
-# Clients never send the following messages, so you may change them.
-
-
+# BEGIN SOLUTION AND INTERFACE: The messages between your nodes.
 @dataclass(frozen=True)
 class News(Message):
     """Log segments. `parts` maps each log's owner to a start index and the messages from there."""
@@ -88,15 +86,16 @@ class Digest(Message):
     counts: dict[str, int]
 
 
-class FastBroadcast(Node):
-    """A node that replicates one log per node, of the messages that clients sent to that node.
+# END SOLUTION
 
-    Its own log is written to disk before any other node sees it. After a crash, it fetches the
-    other logs again.
-    """
+
+class FastBroadcast(Node):
+    """A node that delivers each message to every other node as early as it can."""
 
     def __init__(self) -> None:
         # BEGIN SOLUTION
+        # Each node has a log of the messages that clients sent to it. Its own log is on disk before
+        # any other node sees it. After a crash, it fetches the other logs again.
         self._others = [peer for peer in self.peers if peer != self.id]
         self._journal = Journal(self.disk)
         self._logs = _Logs()
@@ -104,8 +103,9 @@ class FastBroadcast(Node):
         # END SOLUTION
 
     async def main(self) -> None:
-        """Run anti-entropy in the background, to recover lost messages."""
-        # BEGIN SOLUTION: Send a digest to a random peer at regular intervals.
+        """Run the background work after each start. The node exits if this method returns."""
+        # BEGIN SOLUTION
+        # Anti-entropy recovers lost messages.
         while self._others:
             await asyncio.sleep(_DIGEST_INTERVAL)
             self._send_digest(self.random.choice(self._others))
@@ -139,24 +139,20 @@ class FastBroadcast(Node):
         return ReadOk(self._logs.messages())
         # END SOLUTION
 
+    # BEGIN SOLUTION AND INTERFACE: Handlers for your messages, and helper methods.
     @handler
     async def news(self, request: News) -> None:
         """Store the new messages."""
-        # BEGIN SOLUTION
         self._logs.add(request.parts)
-        # END SOLUTION
 
     @handler
     async def digest(self, request: Digest) -> None:
         """Send the messages that the sender lacks, and request those that this node lacks."""
-        # BEGIN SOLUTION
         if parts := self._logs.segments_after(request.counts):
             self.send(request.from_, News(parts))
         if _is_ahead(request.counts, self._logs.counts()):
             self._send_digest(request.from_)
-        # END SOLUTION
 
-    # BEGIN SOLUTION
     def _send_digest(self, peer: str) -> None:
         """Send this node's version vector; a peer that has more messages will send them."""
         self.send(peer, Digest(self.id, self._logs.counts()))

@@ -73,9 +73,7 @@ class Read(Request[ReadOk]):
     """A client's request for the messages that a node knows."""
 
 
-# Clients never send the following messages, so you may change them.
-
-
+# BEGIN SOLUTION AND INTERFACE: The messages between your nodes.
 @dataclass(frozen=True)
 class News(Message):
     """Log segments. `parts` maps each log's owner to a start index and the messages from there.
@@ -98,16 +96,16 @@ class Digest(Message):
     counts: dict[str, int]
 
 
-class FewBroadcast(Node):
-    """A node that replicates one log per node, of the messages that clients sent to that node.
+# END SOLUTION
 
-    Its own log is written to disk before any other node sees it. After a crash, it fetches the
-    other logs again. Any node acts as a hub when it is asked to forward messages. All nodes use the
-    first node as their hub for as long as it keeps forwarding.
-    """
+
+class FewBroadcast(Node):
+    """A node that delivers each message to every other node with little traffic."""
 
     def __init__(self) -> None:
         # BEGIN SOLUTION
+        # The logs are those of `broadcast_fast.py`. Any node acts as a hub when it is asked to
+        # forward messages. All nodes use the first node as their hub while it keeps forwarding.
         self._others = [peer for peer in self.peers if peer != self.id]
         self._journal = Journal(self.disk)
         self._logs = _Logs()
@@ -123,8 +121,9 @@ class FewBroadcast(Node):
         # END SOLUTION
 
     async def main(self) -> None:
-        """Run anti-entropy in the background, to recover lost messages."""
-        # BEGIN SOLUTION: If no peer has been seen to be up to date for a while, send a digest.
+        """Run the background work after each start. The node exits if this method returns."""
+        # BEGIN SOLUTION
+        # Anti-entropy: if no peer has been seen to be up to date for a while, send a digest.
         if self._logs.count(self.id):  # this is a restart, so the other nodes' logs were lost
             for other in self._others:
                 self._send_digest(other)
@@ -166,30 +165,28 @@ class FewBroadcast(Node):
         return ReadOk(self._logs.messages())
         # END SOLUTION
 
+    # BEGIN SOLUTION AND INTERFACE: Handlers for your messages, and helper methods.
     @handler
     async def news(self, request: News) -> None:
         """Store the new messages, and detect any that are missing."""
-        # BEGIN SOLUTION: A hub's batch has gone to every node; other segments need forwarding.
+        # A hub's batch has gone to every node; other segments need forwarding.
         before = self._logs.counts()
         self._logs.add(request.parts)
         self._observe_counts(request.from_, request.counts)
         if request.pass_on:
             for log in request.parts:
                 self._add_to_batch(log, before.get(log, 0))
-        # END SOLUTION
 
     @handler
     async def digest(self, request: Digest) -> None:
         """Send the messages that the sender lacks, and request those that this node lacks."""
-        # BEGIN SOLUTION: Other nodes may lack the same messages as the sender.
+        # Other nodes may lack the same messages as the sender.
         if parts := self._logs.segments_after(request.counts):
             self.send(request.from_, News(self.id, self._logs.counts(), parts, pass_on=True))
         self._observe_counts(request.from_, request.counts)
         if _is_ahead(request.counts, self._logs.counts()):
             self._send_digest(request.from_)
-        # END SOLUTION
 
-    # BEGIN SOLUTION
     # ---- sending to the hub ----------------------------------------------------------------------
 
     def _send_to_hub(self) -> None:

@@ -48,7 +48,7 @@ class Counter(Node):
     """
 
     def __init__(self) -> None:
-        # BEGIN SOLUTION: If all nodes write their sums to one key, which updates can be lost?
+        # BEGIN SOLUTION
         # Each node writes its total to a key of its own, and a read adds up all the keys.
         self._kv = KV(self, "seq-kv")
         self._storing = asyncio.Lock()

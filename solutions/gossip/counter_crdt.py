@@ -35,12 +35,15 @@ class Read(Request[ReadOk]):
     """A request for the value of the counter."""
 
 
+# BEGIN SOLUTION AND INTERFACE: The message between your replicas.
 @dataclass(frozen=True)
 class Merge(Message):
     """The sender's state: the sum of the additions made at each node."""
 
     counts: dict[str, int]
 
+
+# END SOLUTION
 
 PERIOD = 0.3  # seconds between gossip rounds
 
@@ -77,17 +80,20 @@ class GrowOnlyCounter(Node):
         return ReadOk(sum(self._counts.values()))
         # END SOLUTION
 
+    # BEGIN SOLUTION AND INTERFACE: A handler for your message.
     @handler
     async def merge(self, message: Merge) -> None:
         """Merge another replica's state. These messages may be duplicated, delayed or lost."""
-        # BEGIN SOLUTION: A node's sum only grows, so the greater value is the newer one.
+        # A node's sum only grows, so the greater value is the newer one.
         for node, count in message.counts.items():
             self._counts[node] = max(count, self._counts.get(node, 0))
-        # END SOLUTION
+
+    # END SOLUTION
 
     async def main(self) -> None:
-        """Send this replica's state to the others periodically, forever."""
-        # BEGIN SOLUTION: Repeating the whole state makes up for lost messages.
+        """Run the background work after each start. The node exits if this method returns."""
+        # BEGIN SOLUTION
+        # Repeating the whole state makes up for lost messages.
         while True:
             for peer in self.peers:
                 if peer != self.id:

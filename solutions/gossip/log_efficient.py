@@ -1,9 +1,8 @@
 """Kafka-style logs on several nodes, using at most four messages per operation on average.
 
 The guarantees of `log.py` hold at every node. A poll may lag briefly but never skips a message.
-Committed offsets never lag. Acknowledged updates are stored on `self.disk`, where they survive
-crashes and power loss. During a partition, a node rejects or delays the operations that need
-another node, and a poll either returns the local messages or is rejected.
+Committed offsets never lag. Acknowledged updates survive crashes and power loss. During a
+partition, a node may reject or delay the operations that need another node.
 """
 
 from __future__ import annotations
@@ -96,9 +95,7 @@ class ListCommittedOffsets(Request[ListCommittedOffsetsOk]):
     keys: list[str]
 
 
-# Clients never send the following messages, so you may change them.
-
-
+# BEGIN SOLUTION AND INTERFACE: The messages between your nodes.
 @dataclass(frozen=True)
 class AppendOk(Message):
     """The offset at which the message was appended."""
@@ -129,11 +126,15 @@ class Fetch(Request[FetchOk]):
     known: dict[str, int]
 
 
+# END SOLUTION
+
+
 class EfficientLog(Node):
     """A node that serves requests for all keys."""
 
     def __init__(self) -> None:
-        # BEGIN SOLUTION: Each key has one owner, which assigns and commits its offsets.
+        # BEGIN SOLUTION
+        # Each key has one owner, which assigns and commits its offsets.
         self._nodes = sorted({*self.peers, self.id})
         self._logs: dict[str, list[Any]] = defaultdict(list)
         self._offset_by_tag: dict[int, int] = {}  # the deduplication table
@@ -149,7 +150,7 @@ class EfficientLog(Node):
         # END SOLUTION
 
     async def main(self) -> None:
-        """Run the node's background work."""
+        """Run the background work after each start. The node exits if this method returns."""
         # BEGIN SOLUTION
         others = (node for node in self._nodes if node != self.id)
         await asyncio.gather(super().main(), *map(self._follow, others))
@@ -163,7 +164,8 @@ class EfficientLog(Node):
             Unavailable: The message is not in the log and never will be.
             CallTimeout: The message may be in the log, or may be appended later.
         """
-        # BEGIN SOLUTION: If another node owns the key, forward the request, with retries.
+        # BEGIN SOLUTION
+        # If another node owns the key, forward the request, with retries.
         append = Append(request.key, request.msg, self.random.getrandbits(_TAG_BITS))
         owner = self._owner(request.key)
         if owner == self.id:
@@ -175,7 +177,8 @@ class EfficientLog(Node):
     @handler
     async def poll(self, request: Poll) -> PollOk:
         """Return each key's messages from the given offset on, in order and with none skipped."""
-        # BEGIN SOLUTION: A node's copy of a log is always a gap-free prefix.
+        # BEGIN SOLUTION
+        # A node's copy of a log is always a gap-free prefix.
         return PollOk(
             {key: self._messages_from(key, offset) for key, offset in request.offsets.items()}
         )
@@ -191,7 +194,8 @@ class EfficientLog(Node):
             Unavailable: None of the offsets were committed.
             CallTimeout: Some of the offsets may be committed.
         """
-        # BEGIN SOLUTION: Each owner stores the committed offsets of its keys.
+        # BEGIN SOLUTION
+        # Each owner stores the committed offsets of its keys.
         by_owner = self._by_owner(request.offsets)
         self._require_reachable(by_owner)
         own_keys = by_owner.pop(self.id, [])
@@ -215,7 +219,8 @@ class EfficientLog(Node):
         Raises:
             Unavailable, CallTimeout: The current offsets could not be determined.
         """
-        # BEGIN SOLUTION: A cached offset might be too low.
+        # BEGIN SOLUTION
+        # A cached offset might be too low.
         by_owner = self._by_owner(request.keys)
         self._require_reachable(by_owner)
         own_keys = by_owner.pop(self.id, [])
@@ -226,20 +231,18 @@ class EfficientLog(Node):
         return ListCommittedOffsetsOk(found)
         # END SOLUTION
 
+    # BEGIN SOLUTION AND INTERFACE: Handlers for your messages, and helper methods.
     @handler
     async def append_as_owner(self, request: Append) -> AppendOk:
         """Append a message that another node forwarded, unless it is a duplicate."""
-        # BEGIN SOLUTION: Store the tag on disk together with the message.
         # A retry has the same tag, so it gets the original offset instead of a second one.
         if request.tag not in self._offset_by_tag:
             self._write(("send", request.key, request.msg, request.tag))
         return AppendOk(self._offset_by_tag[request.tag])
-        # END SOLUTION
 
     @handler
     async def fetch(self, request: Fetch) -> FetchOk:
         """Return the messages of this node's keys that the requester lacks."""
-        # BEGIN SOLUTION
         return FetchOk(
             {
                 key: log[known : known + _MAX_POLL]
@@ -247,9 +250,7 @@ class EfficientLog(Node):
                 if self._owner(key) == self.id and len(log) > (known := request.known.get(key, 0))
             }
         )
-        # END SOLUTION
 
-    # BEGIN SOLUTION: Your helper methods.
     # ---- other nodes -----------------------------------------------------------------------------
 
     def _owner(self, key: str) -> str:

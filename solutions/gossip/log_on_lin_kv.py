@@ -99,7 +99,7 @@ class ListCommittedOffsets(Request[ListCommittedOffsetsOk]):
     keys: list[str]
 
 
-# BEGIN SOLUTION: A class for this node's cached copy of a key's log.
+# BEGIN SOLUTION
 _Entry = list[Any]  # [tag, message]; the random tag distinguishes equal messages
 
 
@@ -132,7 +132,8 @@ class LogOnLinKV(Node):
     """A node that serves requests for all keys, and stores the logs in `lin-kv`."""
 
     def __init__(self) -> None:
-        # BEGIN SOLUTION: Store each log as a sequence of blocks, one lin-kv value per block.
+        # BEGIN SOLUTION
+        # Store each log as a sequence of blocks, one lin-kv value per block.
         self._kv = KV(self, "lin-kv", _TIMEOUT)
         self._logs: dict[str, _Log] = defaultdict(_Log)
         self._committed: dict[str, int] = {}  # cached from lin-kv
@@ -161,7 +162,8 @@ class LogOnLinKV(Node):
     @handler
     async def poll(self, request: Poll) -> PollOk:
         """Return each key's messages from the given offset on, in order and with none skipped."""
-        # BEGIN SOLUTION: Cached entries never change, although newer ones may be missing.
+        # BEGIN SOLUTION
+        # Cached entries never change, although newer ones may be missing.
         await asyncio.gather(*map(self._refresh, request.offsets))
         return PollOk(
             {key: self._messages_from(key, offset) for key, offset in request.offsets.items()}
@@ -177,7 +179,8 @@ class LogOnLinKV(Node):
         Raises:
             CallTimeout: The offsets may or may not be committed.
         """
-        # BEGIN SOLUTION: Committing an offset is idempotent, so it is safe to retry.
+        # BEGIN SOLUTION
+        # Committing an offset is idempotent, so it is safe to retry.
         try:
             async with asyncio.timeout(PATIENCE):
                 await self._commit(request.offsets)
@@ -193,7 +196,8 @@ class LogOnLinKV(Node):
         Raises:
             CallTimeout: The current offsets could not be determined.
         """
-        # BEGIN SOLUTION: Only the store knows which offsets other nodes have committed.
+        # BEGIN SOLUTION
+        # Only the store knows which offsets other nodes have committed.
         try:
             async with asyncio.timeout(PATIENCE):
                 await self._fetch_committed()

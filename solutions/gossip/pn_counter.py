@@ -1,4 +1,4 @@
-"""A counter with increments and decrements (PN-Counter), built from two grow-only counters.
+"""A counter with increments and decrements (PN-Counter), as a CRDT.
 
 Shapiro, Preguiça, Baquero and Zawirski, "A comprehensive study of convergent and commutative
 replicated data types" (2011), specification 7.
@@ -35,12 +35,15 @@ class Read(Request[ReadOk]):
     """A request for the value of the counter."""
 
 
+# BEGIN SOLUTION AND INTERFACE: The message between your replicas.
 @dataclass(frozen=True)
 class Merge(Message):
     """The sender's state: for each node, the sum of its increments and of its decrements."""
 
     counts: dict[str, tuple[int, int]]
 
+
+# END SOLUTION
 
 PERIOD = 0.3  # seconds between gossip rounds
 
@@ -74,23 +77,24 @@ class PNCounter(Node):
 
     @handler
     async def read(self, request: Read) -> ReadOk:
-        """Return the increments minus the decrements, as far as this replica knows them."""
+        """Return the sum of all nodes' additions, as far as this replica knows them."""
         # BEGIN SOLUTION
         return ReadOk(sum(up - down for up, down in self._counts.values()))
         # END SOLUTION
 
+    # BEGIN SOLUTION AND INTERFACE: A handler for your message.
     @handler
     async def merge(self, message: Merge) -> None:
         """Merge another replica's state. These messages may be duplicated, delayed or lost."""
-        # BEGIN SOLUTION
         for node, (up, down) in message.counts.items():
             known_up, known_down = self._counts.get(node, (0, 0))
             # Unlike their difference, both totals only grow, so the greater value is the newer one.
             self._counts[node] = max(up, known_up), max(down, known_down)
-        # END SOLUTION
+
+    # END SOLUTION
 
     async def main(self) -> None:
-        """Send this replica's state to the others periodically, forever."""
+        """Run the background work after each start. The node exits if this method returns."""
         # BEGIN SOLUTION
         while True:
             for peer in self.peers:

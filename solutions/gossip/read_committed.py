@@ -38,9 +38,7 @@ class Txn(Request[TxnOk]):
     txn: list[Micro]
 
 
-# Clients never send the following messages, so you may change them.
-
-
+# BEGIN SOLUTION AND INTERFACE: The messages between your nodes.
 @dataclass(frozen=True)
 class Commit:
     """A transaction's final value for each key, and its timestamp: a logical time and a node id."""
@@ -61,6 +59,9 @@ class Apply(Request[ApplyOk]):
     commits: list[Commit]
 
 
+# END SOLUTION
+
+
 class CommittedStore(Node):
     """One replica of an eventually consistent key/value store. Every key starts as None."""
 
@@ -76,7 +77,7 @@ class CommittedStore(Node):
         # END SOLUTION
 
     async def main(self) -> None:
-        """Send the transactions committed here to every peer, until it acknowledges them."""
+        """Run the background work after each start. The node exits if this method returns."""
         # BEGIN SOLUTION
         await asyncio.gather(*(self._replicate_to(peer) for peer in self._outboxes))
         await super().main()  # for a node without peers
@@ -93,7 +94,8 @@ class CommittedStore(Node):
         Raises:
             MalformedRequest: An operation is not a read or a write. The transaction has no effect.
         """
-        # BEGIN SOLUTION: Expose no write until the whole transaction has committed.
+        # BEGIN SOLUTION
+        # Expose no write until the whole transaction has committed.
         if unknown := [verb for verb, _, _ in request.txn if verb not in ("r", "w")]:
             raise MalformedRequest(f"{unknown[0]!r:.80} is neither a read nor a write")
         written: dict[int, int | None] = {}
@@ -110,17 +112,15 @@ class CommittedStore(Node):
         return TxnOk(results)
         # END SOLUTION
 
+    # BEGIN SOLUTION AND INTERFACE: Handlers for your messages, and helper methods.
     @handler
     async def apply(self, request: Apply) -> ApplyOk:
         """Apply a peer's transactions."""
-        # BEGIN SOLUTION
         for commit in request.commits:
             if any(self._is_newer(key, commit.stamp) for key, _ in commit.values):
                 self._persist_and_apply(commit)
         return ApplyOk()
-        # END SOLUTION
 
-    # BEGIN SOLUTION: Your helper methods.
     def _commit(self, commit: Commit) -> None:
         """Commit a local transaction and queue it for every peer."""
         self._persist_and_apply(commit)

@@ -36,9 +36,7 @@ class Txn(Request[TxnOk]):
     txn: list[Micro]
 
 
-# Clients never send the following messages, so you may change them.
-
-
+# BEGIN SOLUTION AND INTERFACE: The messages between your nodes.
 @dataclass(frozen=True)
 class Write:
     """A write, with its transaction's timestamp: a logical time and a node id."""
@@ -60,6 +58,9 @@ class Store(Request[StoreOk]):
     writes: list[Write]
 
 
+# END SOLUTION
+
+
 class UncommittedStore(Node):
     """One replica of an eventually consistent key/value store. Every key starts as None."""
 
@@ -74,7 +75,7 @@ class UncommittedStore(Node):
         # END SOLUTION
 
     async def main(self) -> None:
-        """Send this node's writes to every peer, retrying until the peer acknowledges them."""
+        """Run the background work after each start. The node exits if this method returns."""
         # BEGIN SOLUTION
         await asyncio.gather(*(self._replicate_to(peer) for peer in self._outboxes))
         await super().main()  # for a node without peers
@@ -110,18 +111,16 @@ class UncommittedStore(Node):
         return TxnOk(results)
         # END SOLUTION
 
+    # BEGIN SOLUTION AND INTERFACE: Handlers for your messages, and helper methods.
     @handler
     async def store(self, request: Store) -> StoreOk:
         """Apply a peer's writes. For each key, the write with the greater timestamp wins."""
-        # BEGIN SOLUTION
         fresh = [write for write in request.writes if self._is_newer(write)]
         if fresh:
             self._persist(fresh)
             self._merge(fresh)
         return StoreOk()
-        # END SOLUTION
 
-    # BEGIN SOLUTION: Your helper methods.
     def _publish(self, writes: list[Write]) -> None:
         """Write to the journal, then queue the writes for every peer."""
         self._persist(writes)

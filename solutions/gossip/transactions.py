@@ -46,7 +46,8 @@ class TransactionStore(Node):
             MalformedRequest: An operation is unknown, or appends to a value that is not a list. The
                 transaction has no effect.
         """
-        # BEGIN SOLUTION: Expose no write until the transaction is valid and durable.
+        # BEGIN SOLUTION
+        # Expose no write until the transaction is valid and durable.
         # This handler never awaits, so transactions run one at a time and need no locks.
         changed: dict[int, Any] = {}
         # A ChainMap writes only to `changed`, and reads from there first.

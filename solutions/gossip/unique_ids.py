@@ -21,7 +21,7 @@ class UniqueIds(Node):
     """An id generator that works without reaching other nodes. It may crash and restart."""
 
     def __init__(self) -> None:
-        # BEGIN SOLUTION: A crash erases memory, so each start of the node needs its own name.
+        # BEGIN SOLUTION: This runs again after each crash, which erases the node's memory.
         self._incarnation = self._next_incarnation()
         self._count = 0
         # END SOLUTION

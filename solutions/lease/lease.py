@@ -37,7 +37,7 @@ class Clerk(Protocol):
 
 POLL = 0.05  # seconds between polls while another client holds the lease
 
-# BEGIN SOLUTION: Which value do you store, and which number increases with every holder?
+# BEGIN SOLUTION: What do you store, and where do the tokens come from?
 from labs.node import RPCError  # noqa: E402 - not part of the stub
 
 _FREE = ""
@@ -67,7 +67,7 @@ class Lease:
 
         The token is higher than the tokens of all earlier holders of this name.
         """
-        # BEGIN SOLUTION: A lease has expired once you have seen it unchanged for `seconds`.
+        # BEGIN SOLUTION: How can this client be sure that a lease has expired?
         holder_id = uuid4().hex  # new each time, so an expired lease never looks like ours
         seen_version, seen_at = None, 0.0
         while True:

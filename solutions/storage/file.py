@@ -69,7 +69,7 @@ class FileStorage:
 
     def put(self, key: str, value: str, version: int) -> None:
         """See `Storage`."""
-        # BEGIN SOLUTION: Update the disk first, then memory.
+        # BEGIN SOLUTION: What must hold if the disk fails halfway through?
         self._require_working()
         require_version(self._entries.get(key), key, version)
         entries = {**self._entries, key: Entry(value, version + 1)}

@@ -63,7 +63,7 @@ class _Outcome:
 
 # END SOLUTION
 class Decisions:
-    """A `StateMachine` that holds the unfinished transactions and each client's last outcome."""
+    """A `StateMachine` that holds the coordinator's state, which survives crashes and failovers."""
 
     def __init__(self) -> None:
         # BEGIN SOLUTION

@@ -44,6 +44,11 @@ def test_a_handouts_k_options_select_existing_tests(lab: str) -> None:
     assert [word for word in words if not any(word in name for name in names)] == []
 
 
+@pytest.mark.parametrize("lab", LABS)
+def test_a_handout_leaves_the_hints_to_the_steps_which_fold_them(lab: str) -> None:
+    assert "Hints" not in numbered_rules(lab)
+
+
 def numbered_rules(lab: str) -> dict[str, set[int]]:
     """Return the rule numbers in each section of a handout, by heading."""
     _, *parts = re.split(r"^#+ (?:\d+\. )?(.+)$", handout(lab), flags=re.MULTILINE)

@@ -1,4 +1,4 @@
-"""A main lab's page: the reader's mode, the clauses of its rules, and its folded handout."""
+"""A lab's page: the reader's mode, the clauses of its rules, and its folded handout."""
 
 from __future__ import annotations
 
@@ -7,8 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.base.catalog import GIVEN, LABS
-from autograder.base.main_path import MAIN_LABS
+from autograder.base.catalog import BUILT_IN, GIVEN, LABS
 from autograder.base.steps import STEPS_FILE, steps_of
 from autograder.course.stubs.guidance import APPROACH_TITLES
 from autograder.grading.handout_rules import rules_in
@@ -40,10 +39,9 @@ def downloaded(page, name):
     return download.value.suggested_filename, Path(download.value.path()).read_text("utf-8")
 
 
-@pytest.mark.parametrize("lab", MAIN_LABS)
+@pytest.mark.parametrize("lab", BUILT_IN)
 def test_every_page_has_one_switch_and_both_forms_of_each_approach(site, lab):
-    steps = described(site, lab)["steps"]
-    pages = [site.pages[name.removesuffix(".html")] for name in {step["page"] for step in steps}]
+    pages = [site.pages[name] for name in {step.page for step in steps_of(LABS[lab])}]
     for page in (*pages, site.page(f"workspace-{lab}")):
         assert len(page.select(".mode-switch")) == 1
     approaches = [each for page in pages for each in page.select("div.approach")]
@@ -51,7 +49,18 @@ def test_every_page_has_one_switch_and_both_forms_of_each_approach(site, lab):
     for approach in approaches:
         hint = next(each for each in approach.find_next_siblings("details") if "Hint:" in each.text)
         assert hint.get_text().split() == ["Hint:", "the", "approach", *approach.text.split()[1:]]
-    assert not site.page("workspace-first").select(".mode-switch")
+
+
+def test_design_mode_folds_the_rest_of_a_section_after_a_spoiler(tab):
+    tab.open("lock.html")
+    page = tab.page
+    solution = page.get_by_text("So instead of a flag")
+    assert (solution.is_visible(), shown(page, ".spoiler")) == (True, [])
+    page.get_by_label(DESIGN).check()
+    assert not solution.is_visible()
+    assert page.get_by_text("so they have to poll").is_visible()
+    page.get_by_text("solves step 2 of the lab").click()
+    assert solution.is_visible()
 
 
 def test_each_step_shows_its_commands_once_except_in_the_workspace(site):

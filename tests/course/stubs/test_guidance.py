@@ -9,8 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.base.catalog import GIVEN, LABS, REPOSITORY
-from autograder.base.main_path import MAIN_LABS
+from autograder.base.catalog import BUILT_IN, GIVEN, LABS, REPOSITORY
 from autograder.base.steps import steps_of
 from autograder.course.stubs import StubsError, build
 from autograder.course.stubs.excerpts import select_clauses, select_rules
@@ -81,14 +80,15 @@ def test_rule_shows_its_opening_and_the_steps_clauses_and_folds_the_rest():
     assert titles_in(render_rules(rules)) == ["Rule 1: Persistence", "Special cases"]
 
 
-@pytest.mark.parametrize("lab", MAIN_LABS)
-def test_every_step_with_stubs_has_a_goal_and_an_approach(lab):
-    steps = [step for step in steps_of(LABS[lab]) if step.stubs]
+@pytest.mark.parametrize("lab", BUILT_IN)
+def test_every_step_has_a_goal_and_an_approach(lab):
+    steps = steps_of(LABS[lab])
+    assert steps
     assert [step.name for step in steps if not (step.text and step.approach)] == []
-    assert [step.name for step in steps if re.search(r"\(About \d+ lines", step.text)] == []
+    assert [step.name for step in steps if re.search(r"\b\d+\s+lines", step.text)] == []
 
 
-@pytest.mark.parametrize("lab", MAIN_LABS)
+@pytest.mark.parametrize("lab", BUILT_IN)
 @pytest.mark.parametrize("guidance", [Guidance(mode="design"), Guidance(approaches=False)])
 def test_code_cells_and_tests_are_the_same_with_any_guidance(lab, guidance):
     def graded(files):
@@ -98,7 +98,7 @@ def test_code_cells_and_tests_are_the_same_with_any_guidance(lab, guidance):
     assert graded(guidance.apply(files_of(lab))) == graded(files_of(lab))
 
 
-@pytest.mark.parametrize("lab", MAIN_LABS)
+@pytest.mark.parametrize("lab", BUILT_IN)
 def test_design_mode_makes_each_approach_the_first_hint_and_is_reversible(lab):
     guided = files_of(lab)
     design = with_mode(guided, "design")
@@ -129,7 +129,7 @@ def test_damaged_files_are_left_alone(data):
     assert Guidance(approaches=False, mode="design").apply(files) == files
 
 
-@pytest.mark.parametrize("lab", MAIN_LABS)
+@pytest.mark.parametrize("lab", BUILT_IN)
 @pytest.mark.parametrize("mode", ["guided", "design"])
 def test_nothing_is_left_of_omitted_approaches(lab, mode):
     files = Guidance(approaches=False).apply(with_mode(files_of(lab), mode))
