@@ -75,7 +75,7 @@ def test_front_page_and_sidebar_follow_the_path(site):
 
 
 def test_exactly_the_extras_are_marked(site):
-    marked = [name for name, page in site.pages.items() if page.select("h1 + .extra-note")]
+    marked = [name for name, page in site.pages.items() if page.select("h1 ~ .extra-note")]
     assert marked == [name for path in reading_paths(contents())[1:] for name in path]
     assert {"storage_lab", "gossip", "twopc"} <= set(marked)
 
