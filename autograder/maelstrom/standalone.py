@@ -21,7 +21,8 @@ from autograder.cluster.runner.ending import (
     failure_message,
     with_output,
 )
-from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.machine_trouble import describe_trouble
+from autograder.cluster.runner.runs import Runner, trouble_of
 from autograder.cluster.runner.settings import Settings
 from autograder.cluster.sandbox import scratch_directory
 from autograder.maelstrom.driver import Run, run_load, set_up
@@ -89,7 +90,7 @@ def run_workload(config: RunConfig, watch: Watch | None = None) -> Trial:
         with scratch_directory(runner.folder()) as directory:
             cluster = trial.cluster = runner.cluster(config.seed, directory)
             try:
-                trial.ending = _run_to_end(trial, cluster, watch)
+                trial.ending = _unless_disturbed(_run_to_end(trial, cluster, watch), cluster)
             except KeyboardInterrupt:
                 trial.interrupted = True
             finally:
@@ -103,6 +104,15 @@ def run_workload(config: RunConfig, watch: Watch | None = None) -> Trial:
     if trial.run is not None:
         trial.judgement = _check_history(trial, trial.run)
     return trial
+
+
+def _unless_disturbed(ending: Ending, cluster: Cluster) -> Ending:
+    """Leave a run undecided if the machine's trouble, such as a lack of memory, may have stopped it."""
+    trouble = trouble_of(cluster.host, ending)
+    cause = trouble.shortage or ("" if trouble.may_be_own else trouble.interruption)
+    if cause and ending.verdict is not Verdict.PASS:
+        return Ending(Verdict.UNKNOWN, describe_trouble(cause))
+    return ending
 
 
 def _run_to_end(trial: Trial, cluster: Cluster, watch: Watch | None) -> Ending:

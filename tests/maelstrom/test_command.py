@@ -21,10 +21,13 @@ from autograder.base.catalog import REPOSITORY
 from autograder.checkers import Operation
 from autograder.checkers.histories import edn
 from autograder.checkers.transactions.levels import LEVELS, SYNONYMS
+from autograder.cli import gossip_test
 from autograder.cli.gossip_files import as_edn, history_txt_lines, with_edn_keys
 from autograder.cli.gossip_output import summarize_faults
 from autograder.maelstrom.nemesis import FAULTS
 from autograder.maelstrom.options import WITHOUT_FINAL_READS, workload_class
+from tests.cluster.hosts.machine_trouble.scenario import pid_of
+from tests.helpers import runner
 from tests.maelstrom.foreign.programs import HERE
 
 pytestmark = pytest.mark.usefixtures("temporary_store", "shared_zygotes")
@@ -62,6 +65,24 @@ def wrong_echo(tmp_path: Path) -> str:
     file.parent.mkdir()
     file.write_text(WRONG_ECHO, encoding="utf-8")
     return f"{file}:WrongEcho"
+
+
+@pytest.mark.slow
+def test_a_node_that_the_machine_kills_leaves_the_run_undecided(monkeypatch) -> None:
+    with runner(REPOSITORY / "solutions") as probe:
+        if probe.sandbox() == "none":
+            pytest.skip("needs a sandbox")
+    killed = []
+
+    def kill_a_node(self, cluster) -> None:
+        if cluster.now > 0.3 and not killed:
+            killed.append(pid_of(cluster.members["n1"]))
+            os.kill(killed[0], signal.SIGKILL)
+
+    monkeypatch.setattr(gossip_test.LiveLog, "look", kill_a_node)
+    result = run("-w", "echo", "--bin", ECHO, *SHORT)
+    assert result.exit_code == 2, result.output
+    assert "n1 got SIGKILL from outside" in " ".join(result.output.split())
 
 
 @pytest.mark.slow

@@ -242,7 +242,7 @@ class Runner:
             try:
                 ending = judge(cluster, variant.test, subject)
                 advice = advice_on(cluster.members.values())
-                trouble = _trouble_of(cluster.host, ending)
+                trouble = trouble_of(cluster.host, ending)
             finally:
                 cluster.states = None  # the end of the test is not a crash
                 cluster.close()
@@ -356,7 +356,7 @@ class Runner:
         self._folder.remove()
 
 
-def _trouble_of(host: Host, ending: Ending) -> Trouble:
+def trouble_of(host: Host, ending: Ending) -> Trouble:
     """Return the host's record of the machine's trouble, to which ending the nodes may still add."""
     if not isinstance(host, ProcessHost):
         return Trouble()
