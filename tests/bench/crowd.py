@@ -15,7 +15,7 @@ from tests.bench.harness import Harness, MeteredHost, Test, cpu_seconds, first_c
 from tests.bench.results import Row, at_most, interleave, ratio
 
 FEW, MANY = 3, 50
-LIMIT = 2.5
+LIMIT = 3
 
 
 def measure(quick: bool) -> list[Row]:

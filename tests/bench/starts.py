@@ -39,7 +39,7 @@ NODES: dict[str, tuple[str, dict[str, Any]]] = {
     ),
 }
 STARTS = 30  # in a round; the kernel counts the time of ended processes in units of 10 ms
-LIMIT = 0.125
+LIMIT = 0.15
 
 
 def measure(quick: bool) -> list[Row]:

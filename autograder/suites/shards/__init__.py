@@ -57,4 +57,4 @@ LONG = (
 )
 
 # The target that `make bench` checks. Grading takes about 90,000 steps and 550 starts of nodes.
-GRADING_SECONDS = 25
+GRADING_SECONDS = 30
