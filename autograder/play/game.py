@@ -48,7 +48,7 @@ class Game(ABC):
     ]  # the moves of the recording that a reader without code sees
     LEGEND: ClassVar[str]
     PACE: ClassVar[Pace] = Pace(idle=1.0)
-    HEIGHT: ClassVar[int] = 270  # of the stage, in pixels
+    HEIGHT: ClassVar[int] = 250  # of the stage, in pixels
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster

@@ -97,6 +97,8 @@ class Run:
             await (self._wait if name == "wait" else getattr(self._game, name))(*arguments)
         finally:
             mark.end = engine.now
+        if mark.text:
+            self._draw()  # the stage stops here, which may be in the middle of a burst
 
     async def _wait(self, seconds: float) -> None:
         left = MAX_SECONDS - self._game.cluster.now

@@ -17,6 +17,7 @@ from tests.bench.browser_start import cpu_seconds_by_thread
 from tests.bench.harness import children_cpu_seconds
 from tests.bench.play import MOVES, SECONDS, SOLUTIONS
 from tests.bench.results import Row, at_least, at_most, ratio
+from tests.play.controls import select
 from tests.pyodide.unpack import unpack
 
 MODULE, SUITE = "tests.pyodide.traces", "solutions/kv"
@@ -116,6 +117,7 @@ def open_game(page, address: str) -> None:
 
 def time_move(page) -> dict[str, float]:
     """Submit a command. Return the seconds from the click until its picture is drawn, by clock."""
+    select(page, "n3")
     before = cpu_seconds_by_thread()
     elapsed = page.get_by_role("button", name="Submit n3").evaluate(TIME_CLICK)
     after = cpu_seconds_by_thread()

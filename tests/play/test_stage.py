@@ -12,16 +12,23 @@ from autograder.base.catalog import REPOSITORY
 from autograder.play.replay import Question, answer, playable_labs
 from tests.keyboard import assert_gets_every_key
 from tests.mutants.mutants import SOLUTIONS
+from tests.play.controls import press, select
 from tests.play.games import WAIT, mutant_root
 from tests.report.conftest import Reader, launched
 
 browser = pytest.fixture(scope="module", name="browser")(launched)
-PANE, PHONE = (670, 685), (375, 667)  # the first is beside the editor on a laptop
+PANE, PHONE = (670, 685), (320, 568)  # the first is beside the editor on a laptop
 IS_SETTLED = """async () => {
   await player.screen.lastAction;
   await player.loading;
   while (player.playhead.glide) await new Promise(requestAnimationFrame);
 }"""
+CLICK_ALL = """(names) => names.forEach((name) => (
+  [...document.querySelectorAll("button")]
+    .find((each) => (each.ariaLabel ?? each.textContent).startsWith(name)).click()
+))"""
+LAYOUT = """() => [...document.querySelectorAll(".play-disc, .play-actions, .play-goals")]
+  .map((each) => [each.offsetLeft, each.offsetTop, each.offsetWidth, each.offsetHeight])"""
 COLLISIONS = Path(__file__).with_name("find_collisions.js").read_text("utf-8")
 
 
@@ -58,8 +65,12 @@ class Stage:
 
     def press(self, *names):
         for name in names:
-            self.button(name).click()
+            press(self.page, name)
             self.settle()
+
+    def select(self, node):
+        select(self.page, node)
+        return self
 
     def type(self, *keys):
         for key in keys:
@@ -90,7 +101,7 @@ class Stage:
 @pytest.fixture
 def stage(browser):
     size = dict(zip(("width", "height"), PANE, strict=True))
-    page, errors = browser.new_page(viewport=size, reduced_motion="reduce"), []
+    page, errors = browser.new_page(viewport=size, reduced_motion="reduce", has_touch=True), []
     page.on("pageerror", lambda error: errors.append(error.stack))
     yield Stage(page)
     page.close()
@@ -147,6 +158,7 @@ def test_timeline_can_be_dragged_but_not_into_the_future(stage, address):
 def test_reset_can_be_undone_and_a_reload_keeps_the_game(stage, address):
     stage.open(address).page.get_by_label("servers").select_option("5 servers")
     stage.press("+1 s", "Crash n5", "+1 s")
+    stage.type("Escape")
     before = stage.text("night")
     stage.press("Reset", "Reset")
     assert (stage.moves, round(stage.seconds)) == ([], 0)
@@ -165,7 +177,7 @@ def rewound(stage, address):
 
 
 def refuse_a_move(stage):
-    stage.page.get_by_label("c2 version").fill("v1")
+    stage.select("c2").page.get_by_label("c2 version").fill("v1")
     stage.press("Put c2")
     assert "A version is a number" in stage.text("notice")
 
@@ -224,12 +236,11 @@ def test_undo_ends_when_the_player_plays_on(stage, address):
 @pytest.mark.parametrize(("lab", "actor", "count"), [("kv", "c1", 3), ("raft", "n1", 1)])
 def test_fields_get_every_key(stage, address, lab, actor, count):
     stage.open(address, lab).press("+1 s")
-    stage.page.locator(".play-disc", has_text=actor).click()
+    stage.select(actor)
     moment, fields = stage.seconds, stage.page.get_by_role("textbox", name=actor).all()
     assert len(fields) == count
     for field in fields:
         assert_gets_every_key(field)
-        assert stage.text("fields"), "Escape must not close the node that has the field"
     assert (stage.seconds, stage.moves, stage.text("run")) == (moment, [], "Run")
 
 
@@ -246,10 +257,8 @@ def test_seed_can_be_typed_while_the_game_runs(stage, address):
 
 def test_quick_clicks_keep_their_order(stage, address):
     stage.open(address)
-    clicks = [
-        stage.button(name).element_handle() for name in [*["+1 s"] * 4, "Crash n1", "Crash n2"]
-    ]
-    stage.page.evaluate("(buttons) => buttons.forEach((each) => each.click())", clicks)
+    names = [*["+1 s"] * 4, "n1,", "Crash n1", "n2,", "Crash n2"]
+    stage.page.evaluate(CLICK_ALL, names)
     stage.settle()
     assert stage.page.evaluate("player.game.moves") == [
         ["wait", 4],
@@ -260,7 +269,9 @@ def test_quick_clicks_keep_their_order(stage, address):
 
 def test_quick_submits_get_different_default_commands(stage, address):
     stage.open(address).press("+1 s")
-    stage.button("Submit n3").evaluate("(button) => [1, 2, 3].forEach(() => button.click())")
+    stage.select("n3").button("Submit n3").evaluate(
+        "(button) => [1, 2, 3].forEach(() => button.click())"
+    )
     stage.settle()
     assert [command for _, _, command in stage.moves] == ["a", "b", "c"]
 
@@ -283,15 +294,26 @@ def test_message_can_be_held_released_and_dropped(stage, address):
     assert [move[0] for move in stage.moves] == ["hold_message", "drop_message", "release_message"]
 
 
+def test_move_can_be_made_with_keys_alone_and_shows_its_effect_at_once(stage, address):
+    stage.open(address).page.get_by_label("servers").select_option("5 servers")
+    stage.press("+1 s")
+    leader = stage.page.locator(".is-leader > .play-disc")
+    leader.focus()
+    stage.type("Enter", "Tab", "x", "Enter", *["Tab"] * 4, "Space")
+    assert stage.moves == [["submit", "n4", "x"], ["isolate", "n4"]]
+    assert stage.page.locator(":focus").inner_text() == "Heal"
+    stage.type("Escape")
+    assert leader.evaluate("(disc) => disc === document.activeElement")
+
+
 def test_selected_node_shows_its_fields_at_any_moment(stage, address):
-    stage.open(address).press("+1 s")
-    stage.page.locator(".play-disc", has_text="n3").click()
+    stage.open(address).select("n3").press("+1 s", "Fields")
     stage.page.locator(".play-fields").get_by_text("LEADER").wait_for()
     asked = stage.questions
     stage.type("Home")
     assert "FOLLOWER" in stage.text("fields")
     assert stage.questions == asked
-    stage.type("Escape")
+    stage.press("Fields")
     assert stage.text("fields") == ""
 
 
@@ -314,8 +336,7 @@ def test_sequence_and_log_do_not_reveal_the_future(stage, address):
 
 
 def test_field_opens_the_code_that_changed_it(stage, address):
-    stage.open(address).press("+1 s")
-    stage.page.locator(".play-disc", has_text="n3").click()
+    stage.open(address).select("n3").press("+1 s", "Fields")
     stage.page.locator(".play-fields").get_by_role("button", name="_role").click()
     stage.page.locator(".play-code").get_by_text("n3 in ").wait_for()
     assert "_role FOLLOWER" not in stage.text("fields")
@@ -337,7 +358,7 @@ def test_running_game_records_ahead_of_itself(stage, address):
 
 
 def test_typed_text_stays_text_and_enter_submits(stage, address):
-    stage.open(address, "kv").page.get_by_label("c1 value").fill("<img src=x> $x$")
+    stage.open(address, "kv").select("c1").page.get_by_label("c1 value").fill("<img src=x> $x$")
     stage.type("ArrowLeft", "Enter")
     stage.press("+1 s")
     stage.press("Log")
@@ -352,20 +373,19 @@ def test_typed_text_stays_text_and_enter_submits(stage, address):
 
 def test_failure_appears_only_when_time_reaches_it(stage, tmp_path):
     with serving(mutant_root("kv/retry_without_maybe", tmp_path)) as url:
-        stage.open(url, "kv").page.locator(".play-actions button", has_text="reply").first.click()
-        stage.press("Put c1")
+        stage.open(url, "kv").press("Lose reply c1", "Put c1")
         assert stage.text("failure") == ""
         stage.press("+1 s")
         assert "a safety rule is broken" in stage.text("said")
         assert "kv/clerk.py" in stage.text("failure")
         assert "faults" not in stage.text("failure dt").split(), "a cut list would mislead"
-        assert stage.button("Get c2").get_attribute("aria-disabled") == "true"
+        assert stage.select("c2").button("Get c2").get_attribute("aria-disabled") == "true"
         stage.press("Code")
         stage.page.locator(".play-code").get_by_role("button", name="clerk.py").wait_for()
         stage.press("Code")
         stage.type("End", "ArrowLeft", "ArrowLeft")
         assert stage.text("failure") == ""
-        assert stage.button("Get c2").get_attribute("aria-disabled") == "false"
+        assert stage.select("c2").button("Get c2").get_attribute("aria-disabled") == "false"
 
 
 def test_stopped_replay_keeps_the_moves_and_marks_the_picture_as_outdated(stage, address):
@@ -403,19 +423,23 @@ def test_game_fits_beside_the_editor_and_on_a_phone(stage, address, lab):
     stage.open(address, lab)
     if lab == "raft":
         stage.page.get_by_label("servers").select_option("5 servers")
-    stage.press("+1 s")
-    assert stage.page.evaluate(COLLISIONS) == []
+    stage.press("+1 s", *(["Isolate n4"] if lab == "raft" else []))
+    stage.type("Escape")
     assert stage.page.locator(".play").bounding_box()["height"] <= PANE[1]
-    stage.page.set_viewport_size(dict(zip(("width", "height"), PHONE, strict=True)))
-    assert stage.page.evaluate(COLLISIONS) == []
-    assert stage.page.evaluate("document.documentElement.scrollWidth") == PHONE[0]
-    if lab == "raft":
-        stage.page.locator(".play-disc", has_text="n2").click()
-        stage.press("Crash n2")
-        for scheme in ("light", "dark"):
+    for (width, height), scheme in (PANE, "light"), (PHONE, "dark"):
+        stage.page.set_viewport_size({"width": width, "height": height})
+        assert stage.text("actions").startswith("Select a node")
+        layout = stage.page.evaluate(LAYOUT)
+        for disc in reversed(stage.page.locator(".play-disc").all()):
+            disc.tap()
+            assert stage.text("subject b") == disc.locator("b").inner_text()
+            assert stage.page.evaluate(LAYOUT) == layout
+            assert stage.page.evaluate(COLLISIONS) == []
+        assert stage.page.evaluate("document.documentElement.scrollWidth") == width
+        if lab == "raft":
             stage.page.emulate_media(color_scheme=scheme)
-            found = Axe().run(stage.page, ".play").response["violations"]
-            assert [each["id"] for each in found if each["impact"] in ("serious", "critical")] == []
+            assert Axe().run(stage.page, ".play").response["violations"] == []
+        stage.type("Escape")
 
 
 def test_shared_file_plays_offline_and_keeps_text_as_text(browser, tmp_path):
@@ -427,6 +451,11 @@ def test_shared_file_plays_offline_and_keeps_text_as_text(browser, tmp_path):
         watched.page.get_by_role("slider").press("End")
         assert (round(shared.seconds), shared.text("actions")) == (2, "")
         assert "</script" in shared.text("row")
+        watched.page.get_by_role("slider").press("Home")
+        shared.button("Next event").click()
+        watched.page.get_by_text("times out").wait_for()
+        watched.page.locator(".play-packet").first.click()
+        assert "RequestVote" in shared.text("said")
         assert watched.page.evaluate("ran") == []
         assert watched.page.get_by_role("textbox").count() == 0
         assert shared.text("views button") == "Stage Log", "the other parts would quote the code"

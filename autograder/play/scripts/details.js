@@ -29,7 +29,9 @@ export class GameDetails {
   // Return the nodes whose state is visible: all, one, or "" for none. Return undefined if no details are visible.
   neededSubject() {
     const { code, cursor, tabs } = this.screen;
-    return code.isOpen ? ALL : cursor.node ?? (tabs.chosen === "Sequence" ? "" : undefined);
+    if (code.isOpen) return ALL;
+    if (code.showsFields && cursor.node) return cursor.node;
+    return tabs.chosen === "Sequence" ? "" : undefined;
   }
 
   cancel() {

@@ -1,8 +1,9 @@
 // The entry point for a playable game. It keeps the moves, and asks its host for a new recording after each change.
 /** @import { Game, Host, Move, Options, Question, Recording } from "../../report/viewer/scripts/types.js" */
+import { ActionBar } from "./action_bar.js";
 import { GameDetails } from "./details.js";
 import { Goals } from "./goals.js";
-import { countMoves, isGame, messageMove, movesUntil, newGame, withoutLastMove } from "./history.js";
+import { countMoves, isGame, movesUntil, newGame, withoutLastMove } from "./history.js";
 import { make, prefersStillness, setText } from "../../report/viewer/scripts/html.js";
 import { Questions } from "./questions.js";
 import { Screen } from "../../report/viewer/scripts/screen.js";
@@ -55,13 +56,12 @@ export class Player {
     this.goals = new Goals({ show: (id) => this.demonstrate(id), setUp: (options) => this.restart({ options }), redraw: () => this.screen.draw() });
     /** @type {Screen} */
     this.screen = new Screen({
-      move: (move) => this.move(move),
-      moveMessage: (...choice) => this.move(messageMove(...choice)),
       extend: (time) => this.extend(time),
       onDraw: () => this.onDraw(),
       remark: (text) => this.remark.show(text, {}, `at ${this.playhead.time}`),
       addLinks: (report) => host.addLinks?.(report),
     }, host.openLine);
+    this.actionBar = new ActionBar(this.screen, (move) => this.move(move));
     this.details = new GameDetails(this.screen, this.questions, (question) => this.ask(question));
     this.playhead = this.screen.playhead;
     this.screen.pictures.prepend(this.label, this.toolbar.element);
@@ -308,6 +308,7 @@ export class Player {
   onDraw() {
     const { reel, time, horizon } = this.playhead, { recording } = this;
     this.toolbar.element.hidden = Boolean(reel) && !this.screen.isLive;
+    this.actionBar.draw();
     if (reel) this.goals.draw(reel.recording, time, this.screen.isLive);
     if (this.receipt.key && this.receipt.key !== `at ${time}`) this.receipt.show("");
     if (!recording) return;

@@ -40,7 +40,7 @@ class Field(msgspec.Struct, frozen=True):
 
 
 class Button(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A button that makes a move.
+    """A button in the action bar, which makes a move while its actor is selected.
 
     Attributes:
         label: The text.
@@ -48,8 +48,6 @@ class Button(msgspec.Struct, frozen=True, omit_defaults=True):
         enabled: Whether it can be pressed.
         fields: The text boxes whose values are the move's last arguments.
         takes_id: Whether the first argument is its actor's ID.
-        arguments: The arguments between those.
-        is_extra: Whether it appears only while its actor is selected.
     """
 
     label: str
@@ -57,12 +55,10 @@ class Button(msgspec.Struct, frozen=True, omit_defaults=True):
     enabled: bool = True
     fields: Sequence[Field] = ()
     takes_id: bool = True
-    arguments: Sequence[str] = ()
-    is_extra: bool = False
 
 
 class Place(msgspec.Struct, frozen=True):
-    """A position in percent of the stage, and the side on which an actor's status and buttons are.
+    """A position in percent of the stage, and the side on which an actor's status and chips are.
 
     The stage has a margin for the sides of the actors on its edges.
     """

@@ -12,6 +12,7 @@ from tests.course.jupyter_lab import TIMEOUT, jupyter_lab, opened
 from tests.course.nbgrader.courses import contents
 from tests.grading.notebook.players import raft_with
 from tests.keyboard import assert_gets_every_key
+from tests.play.controls import select
 
 CELL, CHECK = "%%labfile lock.py", 'check("lock", "acquire_was")'
 LAPTOP_PANE = 647  # pixels of a notebook in a window of 1366 by 768
@@ -171,6 +172,7 @@ def test_a_game_exposes_a_bug_and_replays_after_the_fix(browser, served, expect,
             expect(output.locator(".play-run")).to_have_text(label)
         page.keyboard.press("ArrowRight")
         expect(output).to_contain_text("term 1")
+        select(output, "n1")
         output.get_by_label("n1 command").click()
         assert_gets_every_key(output.get_by_label("n1 command"))
         page.keyboard.press("Enter")

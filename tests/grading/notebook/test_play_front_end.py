@@ -6,6 +6,7 @@ from autograder.base.catalog import REPOSITORY
 from autograder.grading.notebook import lab_directory, live_play, play_process
 from autograder.notebook import play
 from tests.grading.notebook.players import LOOP, student
+from tests.play.controls import select
 from tests.report.conftest import browser
 
 __all__ = ["browser", "student"]
@@ -52,6 +53,7 @@ def press(page, label):
 
 
 def submit_x(page):
+    select(page, "n1")
     page.get_by_label("n1 command").fill("x")
     page.keyboard.press("Enter")
 

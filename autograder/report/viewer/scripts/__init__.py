@@ -12,7 +12,6 @@ scene.js        the Stage, from actors.js, packets.js and tables.js
 sequence/       the Sequence, and in figure.js the same diagram alone, for the book
 log/            the Log
 debugger/       the code and the selected node's fields
-message_bar.js  the selected message of a game
 frame.js        the messages to and from a page around the viewer's frame
 html.js         the helpers that build elements
 

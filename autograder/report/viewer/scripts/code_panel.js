@@ -1,4 +1,4 @@
-// The debugger, and the rules for when it follows the cursor. In a game, its code opens on request.
+// The debugger, and the rules for when it follows the cursor. In a game, its code and its fields open on request.
 /** @import { Cursor, Details, OpenLine } from "./types.js" */
 import { Debugger } from "./debugger/debugger.js";
 import { make, makeButton, setAttributes, setText } from "./html.js";
@@ -17,6 +17,7 @@ export class CodePanel {
       openLine,
     });
     this.isOpen = false;
+    this.showsFields = false;
     this.isSeeking = false;
     /** @type {Details["code"]} */
     this.code = null;
@@ -30,6 +31,11 @@ export class CodePanel {
       this.isOpen = !this.isOpen;
       redraw();
       this.element.scrollIntoView({ block: "nearest" });
+    });
+    this.fieldsOpener = makeButton("Fields", () => {
+      this.showsFields = !this.showsFields;
+      redraw();
+      this.fields.scrollIntoView({ block: "nearest" });
     });
   }
 
@@ -48,6 +54,7 @@ export class CodePanel {
     this.element.hidden = !shown.code;
     this.fields.hidden = !shown.fields;
     setAttributes(this.opener, { "aria-expanded": this.isOpen }).hidden = !shown.opener;
+    setAttributes(this.fieldsOpener, { "aria-expanded": this.showsFields });
     setText(this.codeNotice, notices.code);
     setText(this.fieldsNotice, notices.fields);
     this.debugger.element.hidden = !this.code || Boolean(notices.code);

@@ -77,10 +77,12 @@ export class Packets {
       const progress = pinned && labeled.has(flight) ? Math.min(Math.max(traveled, flight.isLost && hasEnded ? CUT_AT : CLEAR[0]), CLEAR[1]) : traveled;
       const isLost = flight.isLost && hasEnded && (flight.ended !== flight.sent || progress >= CUT_AT);
       const isStill = rate > 0 && !isHeld(flight, time) && (isFast(flight) || prefersStillness());
-      const [x, y] = along(isStill && !isLost ? 0.5 : progress), [x1, y1] = along(0), [x2, y2] = isStill && !isLost ? along(1) : [x, y];
+      const width = flight.label.text.length * LETTER + PADDING * (isLost ? 1.5 : 1);
+      const [x, y] = along(isStill && !isLost ? 0.5 : progress, labeled.has(flight) ? width - PADDING : 0);
+      const [x1, y1] = along(0), [x2, y2] = isStill && !isLost ? along(1) : [x, y];
       const opacity = isFast(flight) && hasEnded ? String(1 - (time - (flight.ended ?? time)) / lookBack) : "";
       // In a test's run, a label that would cover another becomes a dot. The cursor's is drawn first.
-      const box = { x, y, width: flight.label.text.length * LETTER + PADDING * (isLost ? 1.5 : 1) };
+      const box = { x, y, width };
       const hasLabel = labeled.has(flight) && !(reel.recording.details && boxes.some((each) => overlap(each, box)));
       if (hasLabel) boxes.push(box);
       const look = `is-${flight.label.kind ?? "request"}${hasLabel ? "" : " is-routine"}${isLost ? " is-lost" : ""}`;
@@ -103,14 +105,16 @@ export class Packets {
 
   /**
    * Return the function from a fraction of the way to a point. Messages keep to the right, and to a lane of their own.
-   * @type {(from: Actor["place"], to: Actor["place"], lane: number) => (fraction: number) => [number, number]}
+   * A wide label stays far enough from both ends to leave their discs free.
+   * @type {(from: Actor["place"], to: Actor["place"], lane: number) => (fraction: number, labelWidth?: number) => [number, number]}
    */
   path(from, to, lane) {
     const { width, height } = this.size, x = from.x * width / 100, y = from.y * height / 100;
     const dx = to.x * width / 100 - x, dy = to.y * height / 100 - y, length = Math.hypot(dx, dy) || 1;
     const aside = LANE * (1 + 2 * Math.min(lane, 3)), clearance = Math.min(CLEARANCE, length / 3);
-    return (fraction) => {
-      const distance = clearance + fraction * (length - 2 * clearance);
+    return (fraction, labelWidth = 0) => {
+      const margin = Math.min(clearance + Math.abs(dx) / length * labelWidth / 2, length / 2);
+      const distance = Math.min(Math.max(clearance + fraction * (length - 2 * clearance), margin), length - margin);
       return [x + (dx * distance - dy * aside) / length, y + (dy * distance + dx * aside) / length];
     };
   }

@@ -1,5 +1,4 @@
 // The picture of one moment: actors, messages, narration and tables.
-/** @import { ActorActions, Mode } from "./actors.js" */
 /** @import { Reel } from "./reel.js" */
 /** @import { Flight } from "./types.js" */
 import { Actors } from "./actors.js";
@@ -27,9 +26,9 @@ const WAYS_OUT = {
 const asSentence = (text) => (/[.?]$/.test(text) ? text : `${text}.`);
 
 export class Scene {
-  /** @param {{selectActor: (id: string) => void, selectMessage: (flight: Flight) => void, move: ActorActions["move"], redraw: () => void}} actions */
-  constructor({ selectActor, selectMessage, move, redraw }) {
-    this.actors = new Actors({ select: selectActor, move });
+  /** @param {{selectActor: (id: string) => void, selectMessage: (flight: Flight) => void, redraw: () => void}} actions */
+  constructor({ selectActor, selectMessage, redraw }) {
+    this.actors = new Actors(selectActor);
     this.packets = new Packets(selectMessage);
     this.tables = new Tables();
     const wires = setAttributes(makeSvg("svg", "play-wires"), { "aria-hidden": true });
@@ -40,7 +39,7 @@ export class Scene {
     this.words = make("span", "", "Starting your code…");
     this.said = make("div", "play-said", this.words, this.when);
     this.legend = make("div", "play-legend");
-    this.element = make("div", "play-scene", this.stage, this.said, this.tables.element, this.legend);
+    this.account = make("div", "play-account", this.said, this.tables.element, this.legend);
     new ResizeObserver(() => {
       this.packets.size = { width: area.clientWidth, height: area.clientHeight };
       redraw();
@@ -48,19 +47,19 @@ export class Scene {
   }
 
   /**
-   * Draw a moment. `opening` is the narration until something happens.
-   * @type {(reel: Reel, time: number, rate: number, selection: Selection, mode: Mode, opening: string) => void}
+   * Draw a moment. A game `isWatched` if it is only a recording. `opening` is the narration until something happens.
+   * @type {(reel: Reel, time: number, rate: number, selection: Selection, isWatched: boolean, opening: string) => void}
    */
-  draw(reel, time, rate, selection, mode, opening) {
+  draw(reel, time, rate, selection, isWatched, opening) {
     const { stop, end, height, legend, notice, details } = reel.recording, actors = reel.actorsAt(time);
     this.stage.style.setProperty("--height", `${height}px`);
-    this.actors.draw(actors, selection.actor, mode);
+    this.actors.draw(actors, selection.actor, !isWatched);
     const pinned = selection.time === time ? reel.byNumber.get(selection.message) : undefined;
     this.packets.draw(reel, time, rate, actors, selection.message, pinned);
     this.tables.draw(reel.rowsAt(time));
     setText(this.legend, details ? `${legend} ${notice}`.trim() : legend);
-    if (stop && time >= end) this.say(mode === "watching" ? stop.headline : `${stop.headline} ${WAYS_OUT[stop.kind]}`, undefined, "stopped");
-    else if (pinned && details) this.describe(reel, pinned, time);
+    if (stop && time >= end) this.say(isWatched ? stop.headline : `${stop.headline} ${WAYS_OUT[stop.kind]}`, undefined, "stopped");
+    else if (pinned && (details || isWatched)) this.describe(reel, pinned, time);
     else this.narrate(reel, time, rate === 0, opening);
   }
 

@@ -1,9 +1,8 @@
 // A whole screen: the controls of time, the views, the code, and the one cursor that they share. It leaves moves to its owner.
 /** @import { Selection } from "./scene.js" */
-/** @import { Cursor, Details, Flight, Move, OpenLine, Recording } from "./types.js" */
+/** @import { Cursor, Details, Flight, OpenLine, Recording } from "./types.js" */
 import { CodePanel } from "./code_panel.js";
 import { countUntil, formatTime, make, makeButton, setAttributes, setEnabled, setText } from "./html.js";
-import { MessageBar } from "./message_bar.js";
 import { Playhead, SPEEDS } from "./playhead.js";
 import { Reel, cursorAtEnd } from "./reel.js";
 import { Scene } from "./scene.js";
@@ -16,8 +15,6 @@ const NOTHING = { actor: "", message: -1 };
 
 /**
  * @typedef {object} Owner The game behind a screen.
- * @property {(move: Move) => void} move
- * @property {(verb: string, flight: Flight, reel: Reel, time: number) => void} moveMessage
  * @property {(time: number) => Promise<void>} extend Resolve when the recording reaches a time, or cannot.
  * @property {() => void} onDraw
  * @property {(text: string) => void} remark Say something about the current moment.
@@ -44,18 +41,13 @@ export class Screen {
     this.lastAction = Promise.resolve();
     const redraw = () => this.draw(), moveTo = (/** @type {Cursor} */ cursor) => this.moveTo(cursor);
     this.scene = new Scene({
-      selectActor: (actor) => this.select(actor === this.selection.actor && !this.isRun ? NOTHING : { ...NOTHING, actor }),
+      selectActor: (actor) => this.select({ ...NOTHING, actor }),
       selectMessage: (flight) => this.selectMessage(flight),
-      move: (choose, needsPicture) => this.inTurn(async () => {
-        if (needsPicture) await owner?.extend(0);
-        owner?.move(choose());
-      }),
       redraw,
     });
     this.tabs = new Tabs(["Stage", "Sequence", "Log"], redraw);
     this.views = new Views(moveTo);
     this.code = new CodePanel({ seek: moveTo, redraw, openLine });
-    this.messageBar = new MessageBar({ close: () => this.deselect(), moveMessage: (verb) => this.moveMessage(verb) });
     this.timeline = new Timeline((time) => this.playhead.seek(Math.min(time, this.playhead.horizon)), () => this.goToViolation());
     this.back = setAttributes(makeButton("◂", () => this.step(-1)), { "aria-label": "Previous event", title: "Previous event (←)" });
     this.runButton = makeButton("Run", () => this.toggle(), "play-button play-run");
@@ -63,13 +55,13 @@ export class Screen {
     this.second = makeButton("+1 s", () => this.inTurn(() => this.nextSecond()));
     this.clock = make("span", "play-clock");
     const controls = make("div", "play-controls", this.back, this.runButton, this.next, this.second, this.speedMenu(), this.timeline.element, this.clock);
-    this.night = setAttributes(make("div", "play-night", controls, this.scene.element), { tabindex: -1 });
+    this.night = setAttributes(make("div", "play-night", controls, this.scene.stage, this.scene.account), { tabindex: -1 });
     this.report = make("div", "play-failure");
     /** @type {string | undefined} */
     this.reported = undefined;
     this.title = make("span", "play-title");
     const heading = make("div", "play-views", this.tabs.element, this.title, this.code.opener);
-    this.pictures = make("div", "play-pictures", heading, this.night, this.views.element, this.messageBar.element, this.code.fields, this.report);
+    this.pictures = make("div", "play-pictures", heading, this.night, this.views.element, this.code.fields, this.report);
     this.element = make("div", "play tex2jax_ignore mathjax_ignore", this.pictures, this.code.element);
     // JupyterLab would take the keys.
     setAttributes(this.element, { "data-lm-suppress-shortcuts": true, tabindex: -1 }).onkeydown = (event) => this.onKey(event);
@@ -144,8 +136,8 @@ export class Screen {
     if (this.isRun) return this.moveTo(cursorAtEnd(flight));
     this.playhead.glide = undefined; // so that time stops where the message is
     this.playhead.pause();
-    this.select({ ...NOTHING, message: flight.number });
-    this.messageBar.element.scrollIntoView({ block: "nearest" });
+    // A recording has no action bar, so the narration describes the message.
+    this.select({ ...NOTHING, message: flight.number, time: this.isLive ? undefined : this.playhead.time });
   }
 
   // ---- actions ----
@@ -203,20 +195,11 @@ export class Screen {
     this.draw();
   }
 
+  // The focus returns from the selection's panels to its node.
   deselect() {
-    if ([this.messageBar.element, this.code.fields].some((panel) => panel.contains(document.activeElement))) this.night.focus({ preventScroll: true });
+    const disc = /** @type {HTMLElement | null} */ (this.night.querySelector(".play-stage:not([hidden]) .is-selected > .play-disc"));
+    if (this.element.querySelector(":is(.play-actions, .play-fields):focus-within")) (disc ?? this.night).focus({ preventScroll: true });
     this.select(NOTHING);
-  }
-
-  /** @param {string} verb */
-  moveMessage(verb) {
-    const { reel, time } = this.playhead, flight = this.selectedFlight();
-    if (reel && flight) this.owner?.moveMessage(verb, flight, reel, Math.round(time));
-    this.deselect();
-  }
-
-  selectedFlight() {
-    return this.playhead.reel?.byNumber.get(this.selection.message);
   }
 
   /** @param {KeyboardEvent} event */
@@ -255,16 +238,15 @@ export class Screen {
     if (this.isRun) setEnabled(this.next, true); // several events can have the last time
     setText(this.clock, formatTime(time, recording && recording.latency < 1000 ? 4 : 3));
     this.tabs.draw(this.isLive || this.isRun ? [] : ["Sequence"]);
-    this.scene.element.hidden = this.tabs.chosen !== "Stage";
+    this.scene.stage.hidden = this.scene.account.hidden = this.tabs.chosen !== "Stage";
     // A running narration would keep a screen reader from saying anything else.
     setAttributes(this.scene.said, { "aria-live": isRunning ? "off" : "polite" });
     this.drawReport(stop?.report);
     if (reel) {
       const hadFocus = this.night.contains(document.activeElement);
       const opening = isRunning || this.isRun ? "" : `Time is paused. Press Run or Next event${this.isLive ? ", or make a move" : ""}.`;
-      const mode = this.isLive && canGoOn ? "playing" : this.isLive || this.isRun ? "stopped" : "watching";
-      const selection = this.isRun && this.selection.time !== time ? { ...this.selection, message: -1 } : this.selection;
-      if (!this.scene.element.hidden) this.scene.draw(reel, time, rate, selection, mode, opening);
+      const selection = !this.isLive && this.selection.time !== time ? { ...this.selection, message: -1 } : this.selection;
+      if (!this.scene.stage.hidden) this.scene.draw(reel, time, rate, selection, !this.isLive && !this.isRun, opening);
       this.timeline.draw(reel, time, horizon, this.isLive);
       const made = countUntil(reel.marks, time, (mark) => mark.begin);
       setText(this.title, reel.recording.details?.drawing.title ?? (made ? `Move ${made}: ${reel.marks[made - 1].text}` : "No move yet"));
@@ -272,7 +254,6 @@ export class Screen {
       this.views.draw(this.tabs.chosen, reel, this.details, this.cursor, this.isRun ? Infinity : horizon);
       if (hadFocus && !this.night.contains(document.activeElement)) this.night.focus({ preventScroll: true }); // its message has arrived
     } else this.drawCode();
-    this.drawMessage(this.isLive && canGoOn);
     this.owner?.onDraw();
   }
 
@@ -281,15 +262,8 @@ export class Screen {
     const [known, notices] = typeof details === "string" ? [null, { code: details, fields: details }] : [details.code, missing];
     const hasCode = isRun && Boolean(known);
     code.load(known);
-    code.draw({ code: hasCode || (isLive && code.isOpen), fields: hasCode || (isLive && Boolean(this.selection.actor)), opener: isLive }, notices);
+    code.draw({ code: hasCode || (isLive && code.isOpen), fields: hasCode || (isLive && code.showsFields && Boolean(this.selection.actor)), opener: isLive }, notices);
     code.follow(this.cursor, isRunning || Boolean(glide));
-  }
-
-  /** @param {boolean} canMove */
-  drawMessage(canMove) {
-    const { reel, time } = this.playhead, flight = this.isRun ? undefined : this.selectedFlight();
-    if (reel && flight) this.messageBar.draw(flight, reel, time, canMove);
-    this.messageBar.element.hidden = !flight;
   }
 
   /** @param {string | undefined} html failure.py has escaped the program's text in it. */

@@ -5,7 +5,7 @@
 /** @template T @typedef {[number, T | null][]} Track */
 /** @typedef {{text: string, look?: string, note?: string, column?: number, span?: number, title?: string}} Chip */
 /** @typedef {{name: string, default: string}} Field */
-/** @typedef {{label: string, move: string, enabled?: boolean, fields?: Field[], takes_id?: boolean, arguments?: string[], is_extra?: boolean}} Button */
+/** @typedef {{label: string, move: string, enabled?: boolean, fields?: Field[], takes_id?: boolean}} Button */
 /**
  * @typedef {{id: string, status: string, place: {x: number, y: number, side: string}, chips?: Chip[], buttons?: Button[],
  *   look?: string, note?: string, address?: string, links?: string[], cut?: string[]}} Actor

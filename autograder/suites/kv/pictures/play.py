@@ -45,7 +45,7 @@ class Game(StoreGame):
             "same-version",
             "Same version",
             "Let both clients put the same version of a key, so that one put is rejected.",
-            "Press Put on both clients. Each one starts at version 0.",
+            "Select each client in turn, and press Put. Both start at version 0.",
         ),
         Goal(
             "maybe-applied",
@@ -64,7 +64,7 @@ class Game(StoreGame):
         "The keys come from the server's replies, so a version has a “?” until a get confirms it. "
         "A put's “auto” version is the last one that its client has seen."
     )
-    HEIGHT = 260
+    HEIGHT = 220
 
     async def _set_up(self) -> None:
         self._store = await start(self.cluster, 2)
@@ -117,27 +117,25 @@ class Game(StoreGame):
 
     def picture(self) -> Iterator[Actor | Row]:
         for client, place in _CLIENTS.items():
-            yield self._client(client, place)
+            yield self._client(client, place, *self._loss_buttons(client))
         yield self._server()
         yield from key_table(
             "keys", {key: self._observer.chips_of(key) for key in self._observer.entries}
         )
 
+    def _is_armed(self, client: str, kind: str) -> bool:
+        return self._will_lose(f"{_LOSSES[kind]} {client}")
+
+    def _loss_buttons(self, client: str) -> Iterator[Button]:
+        for kind in _LOSSES:
+            yield Button(f"Lose {kind}", f"lose_{kind}", not self._is_armed(client, kind))
+
     def _server(self) -> Actor:
-        """Return the server. The clients' cards are full, so it has the buttons that lose messages."""
-        buttons, armed = [], []
-        for client in _CLIENTS:
-            for kind, route in _LOSSES.items():
-                if is_armed := self._will_lose(f"{route} {client}"):
-                    armed.append(f"{client}'s {kind}")
-                label = f"Lose {client}'s {kind}"
-                buttons.append(
-                    Button(label, f"lose_{kind}", not is_armed, takes_id=False, arguments=[client])
-                )
+        armed = [f"{e}'s {kind}" for e in _CLIENTS for kind in _LOSSES if self._is_armed(e, kind)]
         status = "server"
         if armed:
             status = f"will lose {armed[0] if len(armed) == 1 else f'{len(armed)} messages'}"
-        return Actor(self._store.server.id, status, _SERVER, (), buttons, links=[*_CLIENTS])
+        return Actor(self._store.server.id, status, _SERVER, links=[*_CLIENTS])
 
     def describe(self, message: Message) -> Label | None:
         return self._traffic.label(message)

@@ -40,13 +40,13 @@ class Game(game.Game):
             "handover",
             "Hand over",
             "Pass the lock from one client to another.",
-            "Press Acquire on two clients, and then Release on the holder.",
+            "Select two clients in turn, and press Acquire. Then select the holder, and press Release.",
         ),
         Goal(
             "lost-reply",
             "Lost reply",
             "Lose the reply to a put. How does your lock find out what happened?",
-            "Press Lose reply and then Acquire, while the lock is free.",
+            "While the lock is free, select a client, and press Lose reply and then Acquire.",
         ),
         Goal(
             "dead-holder",

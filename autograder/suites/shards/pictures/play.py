@@ -62,7 +62,7 @@ class Game(StoreGame):
         "Shards and keys, as the groups' replies report them. ❄: frozen. ?: moved, unconfirmed."
     )
     PACE = Pace(idle=0.5)
-    HEIGHT = 300
+    HEIGHT = 270
 
     async def _set_up(self) -> None:
         self._observer = Observer(self._say)

@@ -75,6 +75,5 @@ class GroupGame(Game):
         if is_isolated := server.id in self._isolated:
             status, look, link = f"{status}, isolated", f"{look} isolated", Button("Heal", "heal")
         cut = [each for each in server.links if is_isolated or each in self._isolated]
-        # A button that appears on selection comes last, so that the others stay where they are.
-        buttons = sorted([*server.buttons, power, link], key=lambda each: each.is_extra)
+        buttons = *server.buttons, power, link
         return replace(server, status=status, look=look, buttons=buttons, cut=[*server.cut, *cut])

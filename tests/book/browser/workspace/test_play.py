@@ -15,6 +15,7 @@ from tests.book.session import PHONE, PYTHON_TIMEOUT, WIDE, open_session
 from tests.book.workspace import CLERK, PASSED, SERVER, SOLUTION, STUB, Workspace, open_workspace
 from tests.keyboard import assert_gets_every_key
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
+from tests.play.controls import press, select
 from tests.tiers import sampled
 
 LAPTOP = {"width": 1366, "height": 768}
@@ -50,7 +51,7 @@ class Player(Workspace):
 
     def move(self, *names):
         for name in names:
-            self.page.locator("#play-pane").get_by_role("button", name=name, exact=True).click()
+            press(self.page.locator("#play-pane"), name)
 
     def see(self, selector, text):
         self.page.locator(selector, has_text=text).first.wait_for(timeout=PYTHON_TIMEOUT)
@@ -82,7 +83,7 @@ def server_with(statement):
 def test_moves_expose_a_bug_and_run_again_after_the_fix(player, tmp_path):
     mutant = apply(read(HERE / "kv/retry_without_maybe.toml"), SOLUTIONS, tmp_path / "mutant")
     player.start("kv", {CLERK: (mutant / CLERK).read_text("utf-8")})
-    player.move("Lose c1's reply n1", "Put c1", "+1 s")
+    player.move("Lose reply c1", "Put c1", "+1 s")
     player.see(".play-said", "Stopped after move 2 of 2")
     assert "Maybe" in player.text(".play-failure")
     player.click(f"{CLERK}:")
@@ -128,7 +129,7 @@ def test_game_fits_and_is_offered_by_a_step_and_the_ending(player, lab):
 def test_game_is_shared_from_a_phone_without_its_prints(player):
     player.start("kv", server_with("print('a secret')"))
     player.resize(PHONE)
-    player.page.locator(".play-disc", has_text="c1").click()
+    select(player.page, "c1")
     player.page.get_by_role("textbox", name="c1 key").fill(MARKUP)
     player.move("Get c1", "+1 s")
     player.page.get_by_role("button", name="Log", exact=True).click()

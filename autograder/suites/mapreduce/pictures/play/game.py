@@ -59,7 +59,7 @@ class Game(game.Game):
     )
     LEGEND = f"A task's row shows its workers, and then its files. Each map takes {_MAP_TIME:g} s."
     PACE = Pace(idle=1.25)
-    HEIGHT = 230
+    HEIGHT = 206
 
     async def _set_up(self) -> None:
         self._job = job = Job(self.cluster, _FILES, _REDUCES, lenient=True)

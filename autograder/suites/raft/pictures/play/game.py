@@ -195,7 +195,7 @@ class Game(GroupGame):
         server, is_running = self.observer.servers[id], self.cluster.members[id].running
         buttons = (
             Button("Submit", "submit", is_running, [Field("command", letter(self._commands))]),
-            Button("Time out", "time_out", is_running and server.role != "leader", is_extra=True),
+            Button("Time out", "time_out", is_running and server.role != "leader"),
         )
         status, note = server.role, f"term {server.term}"
         links = [each for each in self._places if each < id]
