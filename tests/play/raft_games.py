@@ -143,7 +143,8 @@ def log_of(raft):
     elif hasattr(log, "terms"):
         base, entries = log.base, [*zip(log.terms, log.commands, strict=True)]
     else:
-        base = next(getattr(log, n) for n in ("snapshot_index", "base", "start") if hasattr(log, n))
+        names = [each for each in ("snapshot_index", "base", "start") if hasattr(log, each)]
+        base = getattr(log, names[0]) if names else 0  # before Lab 3D
         entries = getattr(log, "_entries", None) or getattr(log, "entries", [])
     entries = entries.values() if isinstance(entries, dict) else entries
     pairs = [(e.term, e.command) if hasattr(e, "term") else tuple(e) for e in entries]
