@@ -160,7 +160,7 @@ class Firefox(Device):
 def chromium(browser) -> Iterator[Device]:
     with browser.new_context(has_touch=True, reduced_motion="reduce") as context:
         page, errors = context.new_page(), []
-        page.on("pageerror", lambda error: errors.append(error))
+        page.on("pageerror", lambda error: errors.append(str(error)))
         yield Chromium(page)
         assert errors == []
 
