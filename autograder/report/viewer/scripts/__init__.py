@@ -13,6 +13,7 @@ sequence/       the Sequence, and in figure.js the same diagram alone, for the b
 log/            the Log
 debugger/       the code and the selected node's fields
 frame.js        the messages to and from a page around the viewer's frame
+jupyter_keys.js the keys that a notebook must leave to the viewer
 html.js         the helpers that build elements
 
 A notebook and an offline file cannot fetch modules, so `script` joins them. For that, each import

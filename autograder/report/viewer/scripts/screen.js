@@ -3,6 +3,7 @@
 /** @import { Cursor, Details, Flight, OpenLine, Recording } from "./types.js" */
 import { CodePanel } from "./code_panel.js";
 import { countUntil, formatTime, make, makeButton, setAttributes, setEnabled, setText } from "./html.js";
+import { keepKeysFromJupyter } from "./jupyter_keys.js";
 import { Playhead, SPEEDS } from "./playhead.js";
 import { Reel, cursorAtEnd } from "./reel.js";
 import { Scene } from "./scene.js";
@@ -63,8 +64,8 @@ export class Screen {
     const heading = make("div", "play-views", this.tabs.element, this.title, this.code.opener);
     this.pictures = make("div", "play-pictures", heading, this.night, this.views.element, this.code.fields, this.report);
     this.element = make("div", "play tex2jax_ignore mathjax_ignore", this.pictures, this.code.element);
-    // JupyterLab would take the keys.
-    setAttributes(this.element, { "data-lm-suppress-shortcuts": true, tabindex: -1 }).onkeydown = (event) => this.onKey(event);
+    setAttributes(this.element, { tabindex: -1 }).onkeydown = (event) => this.onKey(event);
+    keepKeysFromJupyter();
   }
 
   speedMenu() {
