@@ -66,6 +66,7 @@ class Simulation:
         self.shares_folder = False
         self.clock_skew = 0.0
         self.same_pids = False
+        self.is_portable = False  # set by a game; see `labs.node.hosts.portable`
         self.must_stay_up = False
         self.transcript: Transcript | None = None  # set by the runner if a log was requested
         self.states: StateLog | None = None  # set by the runner when it replays a run
@@ -179,6 +180,7 @@ class Simulation:
             recorded=recorded_ids(member) if log and log.only in (None, member.id) else (),
             traced=log.traced if log else (),
             recorded_from=log.states.recorded_from if log else 0,
+            portable_salt=(self._starts - 1) % 2 if self.is_portable else None,
         )
 
     def terminate(

@@ -63,6 +63,7 @@ class Game(ABC):
         self._losses: dict[str, First] = {}
         self._tasks: list[asyncio.Task[None]] = []
         cluster.network.latency = LATENCY
+        cluster.is_portable = True
         cluster.trace.watchers.append(self._note_arrival)
 
     @classmethod

@@ -45,7 +45,7 @@ async function start() {
     stdLibURL: library,
     createPyodideModule: loader.default,
     lockFileContents: await (await fetch(new URL("lock.json", base))).json(),
-    env: { HOME: "/", PYTHONDONTWRITEBYTECODE: "1" },
+    env: { HOME: "/", PYTHONDONTWRITEBYTECODE: "1", PYTHONHASHSEED: "1" }, // so that Stop and a reload change no run
   });
   for (const archive of await archives) unpack(archive, python.FS, "/course");
   python.globals.set("saved_bytecode", await loadBytecode());

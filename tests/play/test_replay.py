@@ -282,3 +282,23 @@ def test_joined_script_has_no_imports(entry):
     script = scripts.script(entry)
     assert not re.search("^(import|export) ", script, re.M)
     assert "</script" not in script
+
+
+SHOWS_ITS_HASHES = """
+class Peer:
+    def __init__(self, id):
+        self.id = id
+
+words = {f"n{number}" for number in range(9)}
+orders = [*words], [*{(each, None) for each in words}], [each.id for each in {*map(Peer, words)}]
+raise ValueError(__import__("zlib").crc32(repr([orders, hash("n1"), hash(("n1", 2))]).encode()))
+"""
+
+
+@pytest.mark.parametrize("host", ["inline", pytest.param("process", marks=pytest.mark.slow)])
+def test_a_game_and_its_saved_test_do_not_depend_on_the_pythons_hashes(host, tmp_path):
+    error = "ValueError: 2955867923"  # on every Python, including the browser's
+    root = edited_kv(tmp_path, SHOWS_ITS_HASHES)
+    recording = play("kv", [PUT], root)
+    assert error in recording.stop.report
+    assert error in run_test(saved_test(recording), root, seed=1, host=host).seen

@@ -34,7 +34,7 @@ from autograder.cluster.hosts import posix_files
 from autograder.cluster.hosts.base import ExitStatus, NodeHandle, RanAhead, ReportHandler
 from autograder.cluster.hosts.loop_guard import LoopGuard
 from labs.node.disk import DiskAnswer, DiskOperation, Perform
-from labs.node.hosts import code_cache, load, node_logging
+from labs.node.hosts import code_cache, load, node_logging, portable
 from labs.node.hosts.control import (
     Ended,
     FileOperation,
@@ -211,6 +211,7 @@ class InlineProcess(Stepped):
             (warnings, "_showwarnmsg_impl", self._show_warning),
             *node_logging.private_loggers(self.streams[1], start.log_level),
             *node_logging.clock_patches(lambda: self.now() + self.jump),
+            *portable.patches(start, self.roots),
         ]
         self.modules: dict[str, ModuleType] = {}  # its private copies of the lab modules
         self._ids: dict[int, int] = {}

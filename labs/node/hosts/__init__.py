@@ -11,6 +11,7 @@ In virtual time, `time.sleep` and the clocks of `time` and `datetime` follow the
 blocking call blocks the whole node, as on a real machine. Time cannot freeze: each read advances a
 clock, and a program is moved forward after 1,000 reads, or after 1,000 turns of its event loop without
 a wait. Threads, processes and sockets never hang, but raise an error that names the alternative.
+In a game, the order of sets and the results of `hash` are fixed too (`portable`).
 
 A node reports an unretrieved exception as soon as it is idle, so that a later crash does not lose it,
 and withdraws it if the program retrieves it (`failed_tasks`). With each exception, it sends the frames in

@@ -17,6 +17,7 @@ from labs.node.hosts import (
     limits,
     load,
     node_logging,
+    portable,
     torn_writes,
 )
 from labs.node.hosts.confinement import Confinement, confine
@@ -106,6 +107,7 @@ def run(process: VirtualProcess | WallProcess, start: Start, confinement: Confin
                 return 0
             if start.code:
                 code_cache.install(start.code)
+            node_logging.apply(portable.patches(start, process.roots))
             node = build(process, start)
         return process.serve(node)
     except BaseException as problem:

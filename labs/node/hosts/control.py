@@ -418,6 +418,7 @@ class Start(msgspec.Struct):
     # The periods in which that record includes the statements that ran. It does for every start.
     traced: tuple[tuple[int, int], ...] = ()
     recorded_from: int = 0  # the time before which it has no fields
+    portable_salt: int | None = None  # for `hash`, if the node gets the patches of `portable`
 
 
 _OUT_OF_MEMORY = (errno.ENOMEM, errno.ENOBUFS)  # the other end is still open after these errors

@@ -15,12 +15,12 @@ import sys
 import tempfile
 from collections.abc import Callable
 from functools import partial
-from hashlib import blake2b
 from typing import Any, Protocol
 
 from labs.node.hosts.determinism import FILE_EVENTS, WRITE_FLAGS
 from labs.node.hosts.error_reports import Roots
 from labs.node.hosts.inline_files import NodeFiles, fail
+from labs.node.hosts.portable import is_program_call, salted_hash
 from labs.node.hosts.shared_interpreter import NATIVE_FILE_EVENTS, InterpreterPatches, in_debugger
 
 # These fail outside the shared directory, as they do in the sandbox.
@@ -124,11 +124,9 @@ class FilePatches:
         real = getattr(module, name)
 
         def dispatch(*args: Any, **options: Any) -> Any:
-            if (node := self._current()) is not None:
-                caller = sys._getframe(1).f_code
-                # The result of `__hash__` must agree with the hashes that dictionaries compute.
-                if node.roots.own(caller.co_filename) and caller.co_name != "__hash__":
-                    return replacement(node, *args, **options)
+            node = self._current()
+            if node is not None and is_program_call(sys._getframe(1), node.roots):
+                return replacement(node, *args, **options)
             return real(*args, **options)
 
         self._patches.replace(module, name, dispatch)
@@ -205,13 +203,4 @@ def _temporary_directory(node: SharingNode) -> str | None:
 
 
 def _salted_hash(node: SharingNode, value: object) -> int:
-    """Hash text differently in different nodes, as separate processes do."""
-    if value is not None and type(value).__hash__ is object.__hash__:  # derived from its address
-        return node.repeatable_id(value) >> 4
-    if isinstance(value, tuple):
-        return hash(tuple(_salted_hash(node, item) for item in value))
-    if isinstance(value, str):
-        value = value.encode(errors="surrogatepass")
-    if isinstance(value, bytes) and value:
-        return int.from_bytes(blake2b(value, digest_size=8, salt=bytes([node.hash_salt])).digest())
-    return hash(value)
+    return salted_hash(value, node.hash_salt, lambda thing: node.repeatable_id(thing) >> 4)

@@ -62,19 +62,25 @@ class Statement(NamedTuple):
     is_definition: bool = False
 
 
-@functools.lru_cache(maxsize=16)
-def definitions(source: str) -> dict[int, Definition]:
-    """Return the functions by `co_firstlineno`, or none if the file is no longer valid."""
+def parse(source: str | bytes) -> ast.Module:
+    """Parse a module, without the warnings that its import reports."""
     is_collecting = gc.isenabled()
     gc.disable()  # in Python 3.11, a finalizer that formats a traceback would break the parser
     try:
-        with warnings.catch_warnings(action="ignore"):  # the import has reported them
-            tree = ast.parse(source)
-    except (SyntaxError, ValueError):
-        return {}
+        with warnings.catch_warnings(action="ignore"):
+            return ast.parse(source)
     finally:
         if is_collecting:
             gc.enable()
+
+
+@functools.lru_cache(maxsize=16)
+def definitions(source: str) -> dict[int, Definition]:
+    """Return the functions by `co_firstlineno`, or none if the file is no longer valid."""
+    try:
+        tree = parse(source)
+    except (SyntaxError, ValueError):
+        return {}
     functions = (each for each in _clauses(tree) if isinstance(each, Definition))
     return {min([f.lineno, *(each.lineno for each in f.decorator_list)]): f for f in functions}
 

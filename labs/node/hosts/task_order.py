@@ -15,7 +15,7 @@ Future = asyncio.Future[Any]
 _wait = asyncio.wait
 
 
-def _name_order(each: object) -> tuple[int, str]:
+def name_order(each: object) -> tuple[int, str]:
     """Return a key that sorts tasks by their creation, because their default names are numbered."""
     name = each.get_name() if isinstance(each, asyncio.Task) else ""
     return len(name), name
@@ -24,7 +24,7 @@ def _name_order(each: object) -> tuple[int, str]:
 def _in_order(awaitables: Iterable[Any]) -> list[Any]:
     """Return the distinct awaitables in the caller's order or, for a plain set, in that of their names."""
     is_unordered = type(awaitables) in (set, frozenset)
-    return sorted(awaitables, key=_name_order) if is_unordered else [*dict.fromkeys(awaitables)]
+    return sorted(awaitables, key=name_order) if is_unordered else [*dict.fromkeys(awaitables)]
 
 
 class FutureSet(set[Future]):
@@ -35,7 +35,7 @@ class FutureSet(set[Future]):
         self._order = dict.fromkeys(each for each in order if each in self)
 
     def __iter__(self) -> Iterator[Future]:
-        added = sorted((e for e in super().__iter__() if e not in self._order), key=_name_order)
+        added = sorted((e for e in super().__iter__() if e not in self._order), key=name_order)
         return iter([*(each for each in self._order if each in self), *added])
 
     def pop(self) -> Future:
