@@ -4,6 +4,7 @@ play_widget.js     the stage's `Host`, which `play_widget.py` connects to the ke
 play_session.py    the replies to its messages
 play_code.py       the code that counts, and the detection of edits
 play_process.py    the subprocess that replays the moves
+play_memory.py     its memory limit
 play_recording.py  the output for a book's page, or a notebook without a player or widgets
 """
 

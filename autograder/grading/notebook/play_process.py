@@ -1,4 +1,4 @@
-"""The subprocess that replays a notebook's games, so that an infinite loop can be stopped."""
+"""The subprocess that replays a notebook's games, so that an infinite loop or a leak can be stopped."""
 
 from __future__ import annotations
 
@@ -8,8 +8,10 @@ from pathlib import Path
 import msgspec
 
 from autograder.grading.child_process import ChildProcess, RunnerCrashed, connect_to_parent
+from autograder.grading.notebook import play_memory
 from autograder.play.replay import Question, answer
 from labs.node.hosts.error_reports import Roots, describe_stuck
+from labs.node.hosts.limits import MEMORY
 
 TIME_LIMIT = 30.0  # real seconds per replay
 
@@ -22,7 +24,8 @@ class ReplayProcess(ChildProcess):
     """A process that answers each line of JSON with another, until the kernel exits."""
 
     def __init__(self) -> None:
-        super().__init__(__name__)
+        # Sets keep their own order in prints and messages, which a restart should not change.
+        super().__init__(__name__, PYTHONHASHSEED="1")
 
     def answer(self, question: Question, root: Path) -> str:
         """Return the answer to a question as JSON, or raise `ReplayFailed`."""
@@ -36,19 +39,25 @@ class ReplayProcess(ChildProcess):
 
 
 def _explain(errors: str, root: Path) -> str:
-    if "Timeout (" in errors:  # from faulthandler
-        problem = f"Stopped after {TIME_LIMIT:g} s, perhaps in an infinite loop."
-        return describe_stuck(problem, errors, Roots(str(root)))[0]
-    return " ".join(["The game's process has exited.", *errors.splitlines()[-1:]])
+    if play_memory.EXCEEDED in errors:
+        limit = f"at the memory limit of {MEMORY / 2**30:g} GiB"
+    elif "Timeout (" in errors:  # from faulthandler
+        limit = f"after {TIME_LIMIT:g} s"
+    else:
+        return " ".join(["The game's process has exited.", *errors.splitlines()[-1:]])
+    problem = f"Stopped {limit}, perhaps in an infinite loop."
+    return describe_stuck(problem, errors, Roots(str(root)))[0]
 
 
 def main() -> None:
     """Answer questions until the kernel exits."""
     receive, send = connect_to_parent()
+    guard = play_memory.MemoryGuard(MEMORY)
     while True:
         question, root, limit = msgspec.json.decode(receive(), type=tuple[Question, str, float])
         faulthandler.dump_traceback_later(limit, exit=True)
-        result = answer(question, Path(root))
+        with guard.watching():
+            result = answer(question, Path(root))
         faulthandler.cancel_dump_traceback_later()
         send(msgspec.json.encode(result))
 
