@@ -15,6 +15,7 @@ from typing import Any, Literal
 
 import msgspec
 
+from autograder.base.atomic_files import atomic_write
 from autograder.base.shell import quote_path
 from autograder.grading.notebook.play_code import Code, CodeWatcher
 from autograder.grading.notebook.play_process import ReplayFailed, ReplayProcess
@@ -156,5 +157,6 @@ def _write_new_file(first: Path, data: bytes) -> Path:
     paths = (first.with_stem(f"{first.stem}_{n}") if n > 1 else first for n in count(1))
     path = next(each for each in paths if not each.exists() or each.read_bytes() == data)
     if not path.exists():
-        path.write_bytes(data)
+        with atomic_write(path, durable=False) as file:
+            file.write(data)
     return path
