@@ -33,6 +33,8 @@ _COLORS = {  # for light and dark themes
     Verdict.UNKNOWN: "light-dark(#7a5a00, #e0b040)",
 }
 _CELL_STYLE = "text-align: left; vertical-align: top"
+# The title of the debugger's fold has the focus after a click, and JupyterLab would take its keys.
+_KEEP_KEYS = "event.ctrlKey || event.metaKey || event.stopPropagation()"
 _STYLE = """<style>
 div.check-results { line-height: 1.35 }
 div.check-results .run-finding { display: grid; grid-template-columns: max-content minmax(0, 1fr);
@@ -248,7 +250,8 @@ class Failure:
             printed = f'<pre style="max-height: 24em; overflow: auto">{escaped(self.output)}</pre>'
             html += fold("<b>Printed output</b>", printed, is_open=not self.words)
         if self.picture:
-            html += fold_debugger(self.name, self.picture)
+            debugger = fold_debugger(self.name, self.picture)
+            html += f'<div onkeydown="{_KEEP_KEYS}">{debugger}</div>'
         return _styled(html)
 
 

@@ -4,6 +4,7 @@ import { Player } from "../../play/scripts/player.js";
 
 /** @typedef {{version: string, isStub: boolean}} Code */
 /** @typedef {{id: string, code: Code, result?: string, error?: string}} Reply */
+/** @typedef {{game: Game, revision: number, author: string}} Stored The kernel's game, which every reply has too. */
 /**
  * @typedef {object} Setup
  * @property {string} lab
@@ -43,6 +44,9 @@ class NotebookHost {
     this.code = model.get("code");
     /** @type {Game | undefined} A change that the next message takes to the kernel. */
     this.unsent = undefined;
+    this.view = newId(); // JupyterLab can show an output twice, and a notebook can be open in two tabs
+    /** @type {number} The revision of the kernel's game on which this view's game is based. */
+    this.revision = model.get("revision");
     /** @type {Map<string, (reply: Reply) => void>} */
     this.awaited = new Map();
     /** @type {(error: Error) => void} */
@@ -61,7 +65,11 @@ class NotebookHost {
     /** @type {Player} */
     this.player = new Player(this.stage, this, game);
     this.observer = new IntersectionObserver((changes) => (this.isVisible = changes[changes.length - 1].isIntersecting));
-    model.on("msg:custom", (reply) => this.awaited.get(reply.id)?.(reply));
+    /** @param {Reply & Stored} reply A reply to any view. */
+    this.receive = (reply) => {
+      this.follow(reply);
+      this.awaited.get(reply.id)?.(reply);
+    };
     // ipywidgets sets this class. Front ends that do not notice a restart get the warning about silence.
     model.on("comm_live_update", () => setTimeout(() => root.classList.contains("jupyter-widgets-disconnected") && this.disconnect()));
   }
@@ -70,6 +78,7 @@ class NotebookHost {
     const { signal } = this.listeners;
     for (const type of ["pointermove", "pointerdown", "keydown"]) addEventListener(type, () => (this.lastActivity = Date.now()), { signal, capture: true });
     this.observer.observe(this.stage);
+    this.model.get("layout").on("msg:custom", this.receive); // see play_widget.py
     if (this.setup.challenge) this.player.choose(this.setup.challenge);
     this.player.refresh();
     this.pollForEdits();
@@ -79,6 +88,7 @@ class NotebookHost {
     this.isOpen = false;
     this.listeners.abort();
     this.observer.disconnect();
+    this.model.get("layout")?.off("msg:custom", this.receive);
     this.interrupt(new Error("Stopped."));
     this.player.pause();
   }
@@ -102,7 +112,7 @@ class NotebookHost {
     while (this.isOpen) {
       const game = this.unsent;
       try {
-        this.model.send({ id, message, game });
+        this.model.send({ id, message, game, view: this.view, revision: this.revision });
       } catch {
         this.disconnect();
         break;
@@ -121,6 +131,18 @@ class NotebookHost {
     }
     this.awaited.delete(id);
     return { id, code: this.code, error: "The kernel has not replied." };
+  }
+
+  /**
+   * Show the game that another view has changed.
+   * @param {Stored} stored
+   */
+  follow({ game, revision, author }) {
+    if (revision <= this.revision) return;
+    this.revision = revision;
+    if (author === this.view) return;
+    this.unsent = undefined;
+    this.player.continueWith(game);
   }
 
   /** @param {Code} code */

@@ -82,6 +82,16 @@ export class Player {
     return this.load({ ...this.game, time: stop && time >= (end ?? 0) ? horizon : time });
   }
 
+  /**
+   * Replace the game with one that was played elsewhere.
+   * @param {Game} game
+   */
+  continueWith(game) {
+    this.playhead.pause();
+    Object.assign(this, { game, recording: undefined, losses: [] });
+    this.refresh();
+  }
+
   /** @param {string} id */
   choose(id) {
     this.goals.choose(id);

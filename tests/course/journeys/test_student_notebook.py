@@ -8,7 +8,7 @@ import pytest
 from nbformat.v4 import new_code_cell
 
 from autograder.base.catalog import GIVEN, REPOSITORY
-from tests.course.jupyter_lab import TIMEOUT, jupyter_lab, opened
+from tests.course.jupyter_lab import TIMEOUT, OpenNotebook, jupyter_lab, opened
 from tests.course.nbgrader.courses import contents
 from tests.grading.notebook.players import raft_with
 from tests.keyboard import assert_gets_every_key
@@ -16,6 +16,14 @@ from tests.play.controls import select
 
 CELL, CHECK = "%%labfile lock.py", 'check("lock", "acquire_was")'
 LAPTOP_PANE = 647  # pixels of a notebook in a window of 1366 by 768
+SETUP = "%load_ext autograder.notebook\nfrom autograder.notebook import play"
+CONTROLS = ":is(button, input, select, summary, a, [tabindex]):visible:not(:disabled)"
+# As on a busy page, anywidget's wait for the widget's module ends before that has loaded.
+EXPIRE_TIMEOUTS = """void (AbortSignal.timeout = () => {
+  const controller = new AbortController();
+  queueMicrotask(() => controller.abort());
+  return controller.signal;
+})"""
 # Model-written. Its last line takes a Maybe for success.
 WRONG = """%%labfile lock.py
 import asyncio, uuid
@@ -75,6 +83,18 @@ def expect():
     return expect
 
 
+def assert_keeps_its_keys(controls):
+    """Press a key on each control that would add a cell, and then save with Ctrl+S."""
+    page = controls.page
+    notebook, cells = OpenNotebook(page), page.locator(".jp-Cell")
+    before = cells.count()
+    assert controls.count()
+    for control in controls.all():
+        control.press("b")
+    notebook.save()  # JupyterLab runs commands later, but in order
+    assert cells.count() == before
+
+
 def read_the_failure(output, expect):
     expect(output.locator("mark", has_text="unsure")).to_be_visible()
     expect(output.page.get_by_text("| Idle")).to_be_visible()
@@ -86,6 +106,7 @@ def read_the_failure(output, expect):
     frame = output.locator("iframe[title$=test_acquire_was_refused]")
     expect(frame).to_be_attached()
     output.get_by_text("Step through this run").click()
+    assert_keeps_its_keys(output.locator("summary", has_text="Step through this run"))
     frame.scroll_into_view_if_needed()
     expect(frame.content_frame.locator(".run-viewer[data-live] .play-stage").first).to_be_visible()
     expect(output.locator(".reason")).to_contain_text("although")
@@ -151,14 +172,38 @@ def test_from_a_wrong_cell_to_a_validated_file(browser, lab, expect, port):
         expect(output.get_by_text("widget")).to_be_hidden()
 
 
+def test_a_game_starts_on_a_busy_page_keeps_its_keys_and_has_two_views(
+    browser, served, expect, port
+):
+    lab = shutil.copytree(REPOSITORY / "solutions/kv", served / "views/kv")
+    saved = nbformat.read(GIVEN / "kv/kv.ipynb", 4)
+    saved.cells = [new_code_cell(f'{SETUP}\nplay("kv")')]
+    nbformat.write(saved, lab / "kv.ipynb")
+    with opened(browser, port, "views/kv/kv.ipynb") as notebook:
+        page, games = notebook.page, notebook.page.locator(".play.is-live")
+        page.evaluate(EXPIRE_TIMEOUTS)
+        output = notebook.run("play(")
+        games.get_by_role("button", name="Next event").click()
+        assert_keeps_its_keys(output.locator(CONTROLS))
+        games.get_by_label("Speed").press("ArrowDown")
+        assert games.get_by_label("Speed").evaluate("(menu) => menu.selectedIndex") == 1
+
+        output.locator(".play-title").click(button="right")
+        page.locator(".lm-Menu").get_by_text("Create New View for Cell Output").click()
+        expect(games).to_have_count(2)
+        for changed, other, seed in (0, 1, "5"), (1, 0, "6"):
+            games.nth(changed).get_by_label("Seed").fill(seed)
+            page.keyboard.press("Enter")
+            expect(games.nth(other).get_by_label("Seed")).to_have_value(seed)
+
+
 @pytest.mark.nightly
 def test_a_game_exposes_a_bug_and_replays_after_the_fix(browser, served, expect, port):
     cell = "%%labfile raft.py"
     lab = shutil.copytree(GIVEN / "raft", served / "game/raft")
     shutil.copy(REPOSITORY / "solutions/raft/log.py", lab)
     saved = nbformat.read(lab / "raft.ipynb", 4)
-    setup = "%load_ext autograder.notebook\nfrom autograder.notebook import play"
-    saved.cells = [*map(new_code_cell, [setup, 'play("raft")', f"{cell}\n{raft_with('1 / 0')}"])]
+    saved.cells = [*map(new_code_cell, [SETUP, 'play("raft")', f"{cell}\n{raft_with('1 / 0')}"])]
     nbformat.write(saved, lab / "raft.ipynb")
     with opened(browser, port, "game/raft/raft.ipynb") as notebook:
         notebook.menu("Run", "Run All Cells")

@@ -13,10 +13,10 @@ import pytest
 
 from autograder.base.catalog import GIVEN, REPOSITORY
 from autograder.grading.notebook import kernel, lab_directory, live_play
-from autograder.grading.notebook.play_widget import PlayWidget
 
 REFERENCE = REPOSITORY / "solutions/raft"
-LOOP = "while True: __import__('select').select([], [], [])"  # uses no CPU
+WAIT = "__import__('select').select([], [], [])"  # forever, and without CPU time
+LOOP = f"while True: {WAIT}"
 
 
 def raft_with(statement):
@@ -52,8 +52,15 @@ class Student:
         assert thread is threading.current_thread()
         return self.sent.pop() and reply
 
-    def send(self, kind, **fields):
+    def send(self, kind, /, **fields):
         return self.receive({"id": "1", "message": {"type": kind, **fields}})
+
+    def store(self, game, view="a", revision=0):
+        poll = {"id": "1", "message": {"type": "poll"}}
+        return self.receive({**poll, "game": game, "view": view, "revision": revision})
+
+    def is_waiting(self, moves, ticket):
+        return not self.ask_once(moves, ticket).keys() & {"result", "error"}
 
     def ask_once(self, moves, ticket, wants="recording"):
         question = {"lab": "raft", "moves": moves, "wants": wants}
@@ -80,6 +87,6 @@ def student(tmp_path, monkeypatch):
     monkeypatch.setattr(kernel, "is_attended", lambda: True)
     monkeypatch.setattr(kernel, "widgets", lambda: ipywidgets)
     monkeypatch.setattr(kernel, "display", student.display)
-    monkeypatch.setattr(PlayWidget, "send", send)
+    monkeypatch.setattr(ipywidgets.Layout, "send", send)
     yield student
     live_play._close_game("raft")

@@ -15,7 +15,7 @@ from autograder.grading.notebook import kernel, lab_directory, play_process, pla
 from autograder.grading.notebook.check_run import CannotCheck
 from autograder.notebook import check, play
 from autograder.play.examples import example_path
-from tests.grading.notebook.players import LOOP, raft_with, student
+from tests.grading.notebook.players import LOOP, WAIT, raft_with, student
 from tests.warm import UNUSED, run_module
 
 __all__ = ["student"]
@@ -31,7 +31,7 @@ def shown_recording(output):
 def test_calling_play_again_moves_the_game_and_respects_a_seed(student):
     play("raft")
     game = {"seed": 4, "options": {}, "moves": SUBMIT, "time": 5, "horizon": 9}
-    student.receive({"id": "1", "message": {"type": "poll"}, "game": game})
+    student.store(game)
     assert student.ask(SUBMIT)["moves"] == SUBMIT
     old, pid = student.widget, student.widget.session._process.pid
     play("raft")
@@ -43,16 +43,27 @@ def test_calling_play_again_moves_the_game_and_respects_a_seed(student):
     assert student.widget.game == {**game, "seed": 1}
 
 
+def test_a_view_that_has_missed_a_move_cannot_store_its_game(student):
+    play("raft")
+    empty = {"seed": 1, "options": {}, "moves": [], "time": 0, "horizon": 0}
+    moved, later = {**empty, "moves": SUBMIT}, {**empty, "moves": SUBMIT, "time": 5}
+    student.store(empty, "a", revision=0)
+    assert student.store(moved, "a", revision=0)["revision"] == 2  # before the first reply
+    assert student.store(empty, "b", revision=1)["game"] == moved
+    reply = student.store(later, "b", revision=2)
+    assert (reply["game"], reply["revision"]) == (later, 2)
+
+
 def test_stop_and_an_edit_end_an_infinite_loop(student, monkeypatch):
     monkeypatch.setattr(play_process, "TIME_LIMIT", 3_600)
     student.edit(LOOP)
     play("raft")
-    assert student.ask_once(SUBMIT, "stuck").keys() == {"id", "code"}
+    assert student.is_waiting(SUBMIT, "stuck")
     pid = student.widget.session._process.pid
     student.send("stop")
     assert not psutil.pid_exists(pid)
     assert student.ask([])["stop"] is None
-    assert student.ask_once(SUBMIT, "stuck again").keys() == {"id", "code"}
+    assert student.is_waiting(SUBMIT, "stuck again")
     student.edit("__import__('os').write(1, b'noise\\n'); 1 / 0")
     assert "ZeroDivisionError" in student.ask(SUBMIT, "stuck again")["stop"]["report"]
 
@@ -68,13 +79,22 @@ def test_the_time_limit_names_the_looping_line(student, monkeypatch):
     assert student.ask([])["stop"] is None
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux refuses a huge allocation")
+def test_the_memory_limit_names_the_allocating_line(student):
+    play("raft")
+    student.edit("kept = [bytes(10**6) for _ in range(1_200)]; " + WAIT)
+    assert re.match(r"raft/raft.py:\d+: Stopped at the memory limit of 1 GiB", student.ask(SUBMIT))
+    student.edit("bytes(2 * 10**9)")
+    assert re.search(r"raft/raft.py:\d+: MemoryError", student.ask(SUBMIT)["stop"]["report"])
+
+
 def test_a_second_page_waits_for_its_turn_unless_the_first_has_left(student, monkeypatch):
     student.edit(LOOP)
     play("raft")
     monkeypatch.setattr(play_session, "_ABANDONED", 3_600)
     student.ask_once(SUBMIT, "first")
     process = student.widget.session._process
-    assert student.ask_once([], "second").keys() == {"id", "code"}
+    assert student.is_waiting([], "second")
     assert student.widget.session._process is process
     monkeypatch.setattr(play_session, "_ABANDONED", 0)
     student.ask_once(SUBMIT, "first")
@@ -128,6 +148,19 @@ def test_a_file_that_cannot_be_saved_and_a_bad_question_are_explained(student):
     message = {"type": "deliver", "kind": "page", "name": "game.html", "text": ""}
     assert "could not be saved" in student.receive({"id": "1", "message": message})["result"]
     assert "could not run" in student.ask("no list")
+
+
+def test_a_full_disk_leaves_no_part_of_a_file(student):
+    resource = pytest.importorskip("resource")
+    play("raft")
+    files, limits = {*student.lab.iterdir()}, resource.getrlimit(resource.RLIMIT_FSIZE)
+    resource.setrlimit(resource.RLIMIT_FSIZE, (1_000, limits[1]))
+    try:
+        reply = student.send("deliver", kind="page", name="game.html", text="x" * 2_000)
+    finally:
+        resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+    assert "could not be saved" in reply["result"]
+    assert {*student.lab.iterdir()} == files
 
 
 def test_the_advice_names_every_remedy(student):

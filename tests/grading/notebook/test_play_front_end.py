@@ -15,7 +15,8 @@ RENDER = """async (state) => {
   const { render } = (await import(address)).default;
   const handlers = {};
   const send = async (content) => window.losesMessages || handlers["msg:custom"](await toKernel(content));
-  const model = { get: (name) => state[name], on: (event, handler) => (handlers[event] = handler), send };
+  const layout = { on: (event, handler) => (handlers[event] = handler), off: () => {} };
+  const model = { get: (name) => ({ ...state, layout })[name], on: () => {}, send };
   window.removeView = render({ model, el: document.querySelector("main") });
 }"""
 
