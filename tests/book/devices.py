@@ -66,23 +66,23 @@ class Device(ABC):
     def _touch(self, x: int, y: int) -> None: ...
 
     @abstractmethod
-    def _call(self, function: str, *arguments: Any) -> Any: ...
+    def call(self, function: str, *arguments: Any) -> Any: ...
 
     @abstractmethod
     def _load(self, script: str) -> None: ...
 
     def see(self, selector: str, text: str = "") -> str:
         """Wait until an element with this text or label is displayed, and return all of its text."""
-        found = self._call(_FIND, selector, text, PYTHON_TIMEOUT // 2)
+        found = self.call(_FIND, selector, text, PYTHON_TIMEOUT // 2)
         assert found is not None, f"no {selector} has {text!r}"
         return str(found)
 
     def count(self, selector: str) -> int:
-        return int(self._call("async (css) => document.querySelectorAll(css).length", selector))
+        return int(self.call("async (css) => document.querySelectorAll(css).length", selector))
 
     def tap(self, selector: str, text: str = "") -> None:
         self.see(selector, text)
-        x, y, cover = self._call(_AIM)
+        x, y, cover = self.call(_AIM)
         assert not cover, f"{selector} {text!r} is covered by {cover:.200}"
         self._touch(x, y)
 
@@ -90,9 +90,9 @@ class Device(ABC):
         """Return all of axe's findings in a part of the page, however minor."""
         from axe_playwright_python.base import AXE_SCRIPT
 
-        assert self._call("async () => window.pointer") == "touch"
+        assert self.call("async () => window.pointer") == "touch"
         self._load(AXE_SCRIPT)
-        return [each[:200] for each in self._call(_AUDIT, selector)]
+        return [each[:200] for each in self.call(_AUDIT, selector)]
 
 
 class Chromium(Device):
@@ -112,7 +112,7 @@ class Chromium(Device):
     def _touch(self, x, y):
         self._page.touchscreen.tap(x, y)
 
-    def _call(self, function, *arguments):
+    def call(self, function, *arguments):
         return self._page.evaluate(f"(all) => ({function})(...all)", list(arguments))
 
     def _load(self, script):
@@ -148,7 +148,7 @@ class Firefox(Device):
         finger = self._driver.actions.sequence("pointer", "finger", {"pointerType": "touch"})
         finger.pointer_move(x, y).pointer_down().pointer_up().perform()
 
-    def _call(self, function, *arguments):
+    def call(self, function, *arguments):
         script = f"const all = [...arguments], done = all.pop(); ({function})(...all).then(done);"
         return self._driver.execute_async_script(script, arguments, sandbox=None)
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from autograder.play.replay import Question, answer, game_of
+from tests.book.browser.test_buttons import STORE
 from tests.book.devices import chromium, firefox
-from tests.book.workspace import ECHO, UNIQUE_IDS
+from tests.book.workspace import ECHO, SOLUTION, UNIQUE_IDS
 from tests.mutants.mutants import SOLUTIONS
 from tests.report.viewer.runs import failing_page
 
@@ -59,6 +60,23 @@ def test_first_lab_is_solved_in_the_workspace(device, address):
     type_over_stub("UniqueIds.generate", UNIQUE_IDS[1])
     device.tap("#run")
     device.see("#finished", "You finished the lab.")
+    device.see(IDLE)
+    assert device.violations("body") == []
+
+
+def test_game_is_played_on_the_stage(device, address):
+    device.open(f"{address}genindex.html", *PHONE)
+    device.call(f"async (files) => ({STORE})(files)", SOLUTION)
+    device.open(f"{address}workspace-kv.html?play", *PHONE)
+    device.see(".play-title", "No move yet")
+    device.tap(".play-disc", "c1")
+    device.tap(".play-field", "value")
+    device.press("Control+a")
+    device.type("x/y z")
+    device.tap(".play-moves button", "Put")
+    device.see(".play-title", "x/y z")
+    device.tap("button", "+1 s")
+    device.see(".play-account table", "x/y z")
     device.see(IDLE)
     assert device.violations("body") == []
 
