@@ -10,11 +10,22 @@
   const PAGES = JSON.parse(document.getElementById("search-subjects").textContent);
   const stemmer = new Stemmer();
 
-  // Sphinx ignores numbers, so it would find nothing for the course's number.
-  const withoutNumber = (query) => query.replace(/(?:MIT\s+)?\b6\.(?:824|5840)\b/gi, "MIT"), runQuery = Search.query;
-  Search.query = (query) => runQuery(withoutNumber(query));
+  // British spellings, as in "linearisability", "analyse", "neighbour", "datacentre", "defence" and "acknowledgement".
+  const SPELLINGS = [[/(?<=..[iy])s(?=e|ing|a[bt])/i, "z"], [/(?<=...)our/i, "or"], [/tre(?=s?$)/i, "ter"], [/(?<=en)ce(?=s?$)/i, "se"], [/(?<=dg)e(?=ment)/i, ""]];
+  const isIndexed = (word) => Object.hasOwn(Search._index.terms, stemmer.stemWord(word.toLowerCase()));
+  // Only a spelling that the book has replaces the reader's, so "promise" and "sequence" stay.
+  const american = (word) => SPELLINGS.map((rule) => word.replace(...rule)).find((each) => each !== word && isIndexed(each)) ?? word;
 
-  const currentQuery = () => withoutNumber(new URLSearchParams(location.search).get("q") ?? "").trim().toLowerCase();
+  // Sphinx ignores numbers, so it would find nothing for the course's number.
+  const normalize = (query) => query.replace(/(?:MIT\s+)?\b6\.(?:824|5840)\b/gi, "MIT").replace(/\w+/g, american), runQuery = Search.query;
+  Search.query = (query) => runQuery(normalize(query));
+
+  // Sphinx's text advises selecting more categories, which this search does not have.
+  Documentation.TRANSLATIONS[
+    "Your search did not match any documents. Please make sure that all words are spelled correctly and that you've selected enough categories."
+  ] = "No page has all of these words. Check their spelling, or try fewer words.";
+
+  const currentQuery = () => normalize(new URLSearchParams(location.search).get("q") ?? "").trim().toLowerCase();
   const stems = (text) => splitQuery(text.toLowerCase()).filter((word) => !stopwords.includes(word)).map((word) => stemmer.stemWord(word));
   const isSame = (text, words) => stems(text).join() === words.join();
 

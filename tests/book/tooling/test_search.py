@@ -15,7 +15,7 @@ SUBJECTS = {
     "asyncio": ["asyncio", "event loop", "coroutines"],
     "gossip_begin": ["first lab", "warm-up"],
     "failure_models": ["failure detector", "failure models", "two generals"],
-    "linearizability": ["linearizability", "linearizable"],
+    "linearizability": ["linearizability", "linearizable", "linearisability", "Linearisable"],
     "kv": ["key/value store", "key-value store"],
     "lock": ["lock", "distributed locks", "mutual exclusion"],
     "lease": ["leases", "fencing token"],
@@ -74,6 +74,14 @@ LOOKUPS = {
     "CallTimeout": "api_node.html#labs.node.CallTimeout",
     "Gradescope": "instructors_gradescope.html",
 }
+BRITISH = {
+    "serialisability": "serializability",
+    "clock synchronisation": "clock synchronization",
+    "neighbours": "neighbors",
+    "acknowledgement": "acknowledgment",
+    "data centre": "data center",
+    "cancelled": "canceled",
+}
 # Runs each search as a new page would. Sphinx shows the first result at once, and the rest later.
 FIRST_RESULTS = """(queries) => {
   DOCUMENTATION_OPTIONS.SHOW_SEARCH_SUMMARY = false; // or each result would fetch its page
@@ -99,6 +107,11 @@ def test_subject_finds_its_chapter_first(tab):
         query: link.partition("#")[0] for query, link in (expected | LOOKUPS).items()
     }
     assert {query: found[query] for query in LOOKUPS} == LOOKUPS
+    found = tab.page.evaluate(FIRST_RESULTS, [*BRITISH, *BRITISH.values(), "promise"])
+    assert all(found[british] == found[word] is not None for british, word in BRITISH.items())
+    assert found["promise"]
+    tab.open("search.html?q=qqqq")
+    tab.page.get_by_text("No page has all of these words").wait_for()
 
 
 def test_index_has_prose_but_not_figures(site):
