@@ -33,7 +33,8 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
         tests: The names of the tests that must pass.
         rules: The labels of the handout's rules that those tests enforce.
         is_review: Whether the step adds no feature, and only tests earlier steps more thoroughly.
-        uses: For a step without stubs, names such as "Maybe", of which its code should use one.
+        uses: Names such as "Maybe", of which the step's finished code uses at least one.
+        first_stage: The tests that need none of those names, if the step is written in two stages.
         approach: A recipe for the goal, in the same form. See `course/stubs/guidance.py`.
         included: The labels of the rules that the step's page shows, whether or not a test cites them.
         clauses: The titles of the special cases that it shows with them.
@@ -50,6 +51,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     rules: tuple[str, ...] = ()
     is_review: bool = False
     uses: tuple[str, ...] = ()
+    first_stage: tuple[str, ...] = ()
     approach: str = ""
     included: tuple[str, ...] = ()
     clauses: tuple[str, ...] = ()

@@ -45,6 +45,7 @@ class Context(Protocol):
     trace: Trace
     history: OrderedHistory
     members: dict[str, Member]
+    loaded_files: set[str]
     endpoints: dict[str, Endpoint]
     must_stay_up: bool
     states: StateLog | None

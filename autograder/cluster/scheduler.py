@@ -240,6 +240,7 @@ class Scheduler:
             member.ended_tasks = [*member.ended_tasks, *report.ended][-_MAX_ENDED:]
         if report.files is not None:
             member.files = report.files
+            self._cluster.loaded_files.update(report.files)
 
     def _mark_up(self, member: Member, handle: NodeHandle) -> None:
         """Mark a node as up if it is ready. By now it has read its disk and is waiting."""

@@ -50,6 +50,7 @@ class Simulation:
         self.engine = engine
         self.seed = seed
         self.root, self.given, self.folder, self.own = root, given, folder, own
+        self.loaded_files: set[str] = set()  # that any incarnation of a node has reported
         self.trace = Trace()
         self.history = OrderedHistory()
         self.invocations: Invocations = Invocations(self)

@@ -52,6 +52,7 @@ from autograder.grading.failure_reports import FIELDS_PROPERTY
 from autograder.grading.findings import BINDING_PROPERTY, DEFERRED_PROPERTY
 from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.instructor_tests import lab_name
+from autograder.grading.loaded_files import attach_loaded_files
 from autograder.grading.node_states import is_worth_replaying, node_states
 from autograder.grading.optional_tests import fail, is_binding, note_fallback
 from autograder.grading.own_tests import with_error_locations
@@ -122,6 +123,7 @@ def _attach_properties(
 ) -> None:
     """Attach the facts about a test's runs that other plugins read from its report."""
     attach_advice(item, outcomes)
+    attach_loaded_files(item, outcomes)
     attach_warning(item, outcomes, lambda seed: session.command(item, seed, None))
     if any(outcome.trace.events for outcome in outcomes):
         item.user_properties.append((SANDBOX, session.runner.sandbox()))

@@ -28,6 +28,7 @@ from autograder.report.summary import (
 )
 from autograder.report.wrapping import wrap
 
+UNFINISHED = "This step is not finished yet."
 IF_WRITTEN = "If you have written this step, this is why it fails:"
 _MORE = "Add -v for every test and failure."
 

@@ -13,11 +13,12 @@ from autograder.base.steps import steps_named, steps_of
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.grading.progress.checklist import checklist_of
 from autograder.grading.progress.memory import Memory
-from autograder.grading.progress.stages import progress_of_run
+from autograder.grading.progress.stages import is_premature, progress_of_run
 from autograder.grading.progress.unwritten import find_stubs, may_use
 from autograder.grading.tests import all_tests, list_tests, sum_up
 from autograder.report.progress import Stage, describe_own_layers, progress_report, progress_total
-from tests.steps.programs import write_program
+from tests.helpers import write_root
+from tests.steps.programs import FIRST_STAGES, first_stage, write_program
 
 RAFT = LABS["raft"]
 UNSAFE = Failure(Kind.SAFETY, guarantee="Log Matching")
@@ -84,6 +85,28 @@ def test_names_of_a_step_appear_with_it_and_in_the_reference(tmp_path, lab):
             assert not may_use(write_program(lab, before.name, tmp_path), step.files, step.uses)
             for root in (write_program(lab, step.name, tmp_path), REPOSITORY / "solutions"):
                 assert may_use(root, step.files, step.uses), (step.name, root)
+
+
+@pytest.mark.parametrize("lab", FIRST_STAGES)
+def test_first_stage_of_a_step_is_unfinished_and_breaks_nothing(tmp_path, lab):
+    def report(failing):
+        tests = [t if t.name in failing else passed(t) for t in verdicts(LABS[lab], "1")]
+        progress = progress_of_run(LABS[lab], tmp_path, tests)
+        return progress, progress and progress_total(sum_up(lab, tests, []), progress)
+
+    step, *_ = steps = steps_of(LABS[lab])
+    [early], later = step.first_stage, {*step.tests} - {*step.first_stage}
+    write_root(tmp_path, first_stage(lab))
+    progress, total = report(later)
+    assert (progress.stage, "breaks" in total) == (Stage.UNKNOWN, False)
+    progress, total = report(step.tests)  # the first stage has a bug of its own
+    assert (progress.stage, [test.name for test in progress.shown]) == (Stage.WRITTEN, [early])
+    for root in (write_program(lab, "1", tmp_path), REPOSITORY / "solutions"):
+        assert not any(is_premature(t, steps[:1], root) for t in verdicts(LABS[lab], "1"))
+
+
+def passed(test):
+    return msgspec.structs.replace(test, verdict=Verdict.PASS, failure=None)
 
 
 def test_step_is_unwritten_on_arrival_and_written_after_an_edit(tmp_path):

@@ -19,7 +19,7 @@ pytestmark = pytest.mark.slow
 def run(root, lab, batches, jobs=1):
     verdicts, job = [], Job(GradingRequest(root, [LABS[lab]], jobs=jobs), batches)
     with closing(TesterProcess(job)) as tester:
-        tester.run(job, lambda verdict, advice: verdicts.append(verdict))
+        tester.run(job, lambda verdict, *_: verdicts.append(verdict))
     return verdicts
 
 

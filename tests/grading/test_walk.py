@@ -53,7 +53,7 @@ class Student:
             verdicts = [verdict(name, seed, text) for name in batch]
             for each in verdicts:
                 self.runs.append((each.name, seed))
-                receive(each, [])
+                receive(each, [], ["lock/lock.py"])
             if any(each.failure for each in verdicts):
                 return
 
@@ -81,6 +81,15 @@ def test_shown_failure_runs_first_and_alone(student):
     assert student.runs == [(shown, USUAL_SEED)]
     assert student.standing.states == [State.OLD, State.OPEN, State.OPEN]
     assert student.think().states == [State.PASSED, State.OPEN, State.OPEN]
+
+
+def test_edit_of_a_file_that_no_test_uses_leaves_passes_current(student):
+    write_root(student.root, {"lock/used.py": "", "lock/notes.py": ""})
+    student.next("from . import used", f"fails({SECOND})")
+    write_root(student.root, {"lock/notes.py": "EDIT = 1"})
+    assert student.next().states[0] is State.PASSED
+    write_root(student.root, {"lock/used.py": "EDIT = 1"})
+    assert student.next().states[0] is State.OLD
 
 
 def test_changes_count_from_the_end_of_the_step_before_even_after_a_recheck(student):

@@ -52,6 +52,14 @@ from tests.mutants.runner import HybridRunner
 HERE = Path(__file__).parent
 Files = Mapping[str, str]  # texts by their paths in a solution directory
 _Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
+# The edits that take the program of step 1 back to its first stage.
+FIRST_STAGES = {
+    "kv": [("raise PreconditionFailed(request.key)", "pass")],
+    "lock": [
+        ("await asyncio.sleep(POLL)\n                continue", "pass"),
+        ("except PreconditionFailed:", "except KeyDoesNotExist:"),
+    ],
+}
 
 
 class ProgramError(Exception):
@@ -113,6 +121,11 @@ def program(lab: str, step: str, mistake: str = "") -> Files:
 def write_program(lab: str, step: str, root: Path, mistake: str = "") -> Path:
     """Write `program` into a solution directory, which may exist already, and return the directory."""
     return write_root(root, program(lab, step, mistake))
+
+
+def first_stage(lab: str) -> Files:
+    """Return the program with which the approach of a lab's first step begins."""
+    return _apply(Change(edits=FIRST_STAGES[lab]), program(lab, "1"), lab)
 
 
 def failures(runner: HybridRunner, lab: str, tests: Iterable[str], root: Path) -> Iterator[str]:

@@ -47,6 +47,7 @@ class Outcome:
         findings: The broken requirements of rules that a suite's test does not declare.
         is_excused: Whether the failure is only one of `findings`, so that the test keeps its points.
         advice: The warnings about lines of the student's files.
+        loaded_files: The student's lab files that the nodes imported.
         is_disturbed: Whether the run is undecided because of the machine's trouble, which `seen` names.
     """
 
@@ -75,6 +76,7 @@ class Outcome:
     findings: tuple[AuditFinding, ...] = field(default=(), repr=False, compare=False)
     is_excused: bool = field(default=False, repr=False, compare=False)
     advice: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    loaded_files: frozenset[str] = field(default=frozenset(), repr=False, compare=False)
     is_disturbed: bool = field(default=False, repr=False, compare=False)
 
     @property

@@ -149,6 +149,7 @@ class Runner:
         transcripts: tuple[Transcript, ...] = ()
         findings: tuple[AuditFinding, ...] = ()
         advice: tuple[str, ...] = ()
+        loaded: frozenset[str] = frozenset()
         warning = ""
         for number, variant in enumerate(variants_of(test)):
             last = self._run_variant(variant, subject, _variant_seed(seed, number), root, chance)
@@ -156,6 +157,7 @@ class Runner:
                 reported = replace(last, variant=number)
             findings += last.findings
             advice += last.advice
+            loaded |= last.loaded_files
             transcripts += last.transcripts
             warning = warning or last.warning
             events += last.events
@@ -167,6 +169,7 @@ class Runner:
         last = replace(
             reported, transcripts=transcripts, warning=warning, findings=findings, advice=advice
         )
+        last = replace(last, loaded_files=loaded)
         return replace(last, seed=seed, events=events, virtual_seconds=virtual, real_seconds=real)
 
     def _run_variant(
@@ -271,6 +274,7 @@ class Runner:
             findings=ending.findings,
             is_excused=ending.is_excused,
             advice=advice,
+            loaded_files=frozenset(cluster.loaded_files.intersection(cluster.own)),
         )
         return outcome, trouble
 

@@ -6,6 +6,7 @@ dropdowns titled "Hint: ...", and its rules are the parts of the handout that it
 
 A stub belongs to the first step that edits its file, unless a later step's check has an option such as
 `:fills: [Raft.submit]`. The option `:uses:` and the tag `review` set a `Step`'s `uses` and `is_review`.
+The checks before the one with `:uses:` are the step's `first_stage`.
 """
 
 from __future__ import annotations
@@ -78,6 +79,7 @@ class Section:
     tests: list[ListedTest] = field(default_factory=list)
     fills: list[str] = field(default_factory=list)
     uses: list[str] = field(default_factory=list)
+    first_stage: list[ListedTest] = field(default_factory=list)
     is_review: bool = False
     hints: list[str] = field(default_factory=list)
     rules: list[Rule] = field(default_factory=list)
@@ -98,6 +100,8 @@ def find_steps(lab: Lab, cells: Sequence[PageCell], handout: str, book: Path) ->
                 if BOOK_ONLY_TAG not in cell.tags:
                     sections[-1].task += paragraphs_in(text)
         elif (check := parse_check(cell.source)) and any(check[1:]):  # the total is not a step
+            if cell.uses and not sections[-1].uses:
+                sections[-1].first_stage = [*sections[-1].tests]
             _add_check(sections[-1], lab, *check)
             sections[-1].position = position
             sections[-1].fills += cell.fills
@@ -218,6 +222,7 @@ def list_steps(lab: Lab, sections: Sequence[Section], stubs: Mapping[str, bytes]
                 tuple(rule.label for rule in section.rules),
                 section.is_review,
                 tuple(section.uses),
+                tuple(test.name for test in section.first_stage),
                 approach,
                 tuple(dict.fromkeys(rule.label for part in parts for rule in part.included)),
                 tuple(dict.fromkeys(title for part in parts for title in part.clauses)),

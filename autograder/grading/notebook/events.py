@@ -70,7 +70,7 @@ class Decided(msgspec.Struct, frozen=True, tag=True):
 
 
 class StepReport(msgspec.Struct, frozen=True):
-    """The progress that a check of a whole, unfinished lab shows; see `report/progress.py`."""
+    """The progress that a check of unfinished code shows; see `report/progress.py`."""
 
     lines: list[str]
     shown: list[str]  # the tests whose failures are shown

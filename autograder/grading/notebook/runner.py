@@ -12,7 +12,7 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from difflib import get_close_matches
@@ -24,6 +24,7 @@ import pytest
 
 from autograder.base.catalog import LABS, Lab
 from autograder.base.own_labs import register
+from autograder.base.steps import steps_of
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
@@ -32,6 +33,7 @@ from autograder.grading import instructor_tests
 from autograder.grading.advice import advice_of
 from autograder.grading.course_points import PointsError, for_practice
 from autograder.grading.grade import GradingRequest, VerdictCollector
+from autograder.grading.loaded_files import loaded_files_of
 from autograder.grading.notebook.events import (
     Checks,
     Decided,
@@ -45,7 +47,7 @@ from autograder.grading.notebook.rule_help import find_help
 from autograder.grading.progress.changes import Edit
 from autograder.grading.progress.checklist import checklist_of
 from autograder.grading.progress.memory import Memory
-from autograder.grading.progress.stages import progress_of_run
+from autograder.grading.progress.stages import is_premature, progress_of_run
 from autograder.grading.run_logs import OUTPUT_PROPERTY, run_logs
 from autograder.grading.tests import (
     OWN_LAYERS,
@@ -57,8 +59,9 @@ from autograder.grading.tests import (
 )
 from autograder.report.code_text import excerpt_of, fit_excerpt
 from autograder.report.failure_text import split_fields, with_extra
-from autograder.report.progress import Stage, progress_lines
+from autograder.report.progress import IF_WRITTEN, UNFINISHED, Stage, progress_lines
 from autograder.report.rule_status import cited_rule
+from autograder.report.summary import has_failure, is_stub
 from autograder.report.wrapping import format_fields
 from autograder.suites.support.marks import needs_processes
 
@@ -132,11 +135,12 @@ class Writer(Protocol):
 
 
 class _Details:
-    """A pytest plugin that collects each test's printed output and advice."""
+    """A pytest plugin that collects each test's printed output, advice and loaded files."""
 
     def __init__(self) -> None:
         self.outputs: dict[str, str] = {}
         self.advice: dict[str, list[str]] = {}
+        self.loaded: dict[str, list[str]] = {}
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         run_logs(session.config).attaches_output = True
@@ -144,7 +148,7 @@ class _Details:
     @pytest.hookimpl(tryfirst=True)  # before the test's verdict is sent
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         name = report.nodeid.rpartition("::")[2]
-        self.advice[name] = advice_of(report)
+        self.advice[name], self.loaded[name] = advice_of(report), loaded_files_of(report)
         if output := dict(report.user_properties).get(OUTPUT_PROPERTY):
             self.outputs[name] = str(output)
 
@@ -198,7 +202,7 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     verdicts = collector.decided(lab.name).values()
     report = _step_report(lab, checks, verdicts)
     if memory and not memory.is_edited():
-        _remember(memory, checks, verdicts, details.advice)
+        _remember(memory, checks, verdicts, details)
     send(Ended(collector.stuck, report))
 
 
@@ -214,25 +218,39 @@ def _decided(lab: Lab, verdict: TestVerdict, details: _Details, edit: Edit | Non
 
 
 def _remember(
-    memory: Memory, checks: Checks, tests: Iterable[TestVerdict], advice: Mapping[str, list[str]]
+    memory: Memory, checks: Checks, tests: Iterable[TestVerdict], details: _Details
 ) -> None:
     """Record a run. A pass on seeds of the student's choice does not count, but a failing seed is kept."""
     is_usual = checks.seed is None and checks.seeds is None
     for test in tests:
         if is_usual or test.verdict is Verdict.FAIL:
             verdict = weighted(memory.checklist.lab, test)
-            memory.add(verdict, advice.get(test.name, ()), round=0 if is_usual else 1)
+            advice, loaded = (
+                details.advice.get(test.name, ()),
+                details.loaded.get(test.name, ()),
+            )
+            memory.add(verdict, advice, loaded, round=0 if is_usual else 1)
     memory.save()
 
 
 def _step_report(lab: Lab, checks: Checks, tests: Iterable[TestVerdict]) -> StepReport | None:
     root, files = Path(checks.root), Path(checks.files or checks.root)
-    if checks.part or checks.tests or not (progress := progress_of_run(lab, root, tests, files)):
+    if checks.part or checks.tests:
+        return _premature_report(lab, files, [*tests])
+    if not (progress := progress_of_run(lab, root, tests, files)):
         return None
     lines = progress_lines(progress, in_terminal=False)
     return StepReport(
         lines, [test.name for test in progress.shown], progress.stage is Stage.WRITTEN
     )
+
+
+def _premature_report(lab: Lab, files: Path, tests: list[TestVerdict]) -> StepReport | None:
+    """Return the report on a check that has failed only because its code is not written yet."""
+    failed, steps = [t for t in tests if has_failure(t) and not is_stub(t)], steps_of(lab)
+    if not (failed and all(is_premature(test, steps, files) for test in failed)):
+        return None
+    return StepReport([UNFINISHED, IF_WRITTEN], [test.name for test in tests], is_written=False)
 
 
 def pytest_arguments(checks: Checks) -> list[str]:

@@ -5,11 +5,13 @@ A leader that never commits may have a bug, or may not have reached that step, a
 missing code broken is as useless as one that hides a failure behind a task. So the stage of a step is
 taken only from facts: the stubs that remain, the names that the code uses, and the place where
 `autograder next` last stopped. If they don't decide, the stage is unknown. A report then shows both the
-task and the failure, but names no rule as broken.
+task and the failure, but names no rule as broken. It does the same between the two stages of a step,
+such as the server that accepts every put, with which the approach of `kv` begins.
 
 checklist.py        the steps that a student's course asks for
 unwritten.py        finds the remaining stubs and the unused names
 memory.py           the disposable record of the results, and of the code that passed
+used_files.py       finds the files whose edits make a result old
 changes.py          compares two versions of that code
 page_cache.py       the disposable pages of the latest failures
 stages.py           finds the first unfinished step, and its stage

@@ -1,7 +1,8 @@
 """The memory of a student's runs of one lab: each test's latest result, and the code that produced it.
 
 A result counts only for the code and the tests that produced it. With other code it is *old*, which is
-still enough to know where the student is, and which edit broke a test.
+still enough to know where the student is, and which edit broke a test. The code of a result is
+only the files that `used_files` names.
 
 The record is stored in the lab's `__pycache__`, which Git and the grader ignore and anyone may delete.
 A missing, damaged or unwritable record only means that tests run again.
@@ -28,6 +29,7 @@ from autograder.grading.progress.changes import Edit
 from autograder.grading.progress.checklist import Checklist
 from autograder.grading.progress.page_cache import PageCache
 from autograder.grading.progress.unwritten import find_stubs
+from autograder.grading.progress.used_files import used_files
 from autograder.grading.sources import read_program
 from autograder.report.progress import Stage
 from autograder.report.summary import has_failure, is_stub
@@ -42,6 +44,7 @@ class Result(msgspec.Struct, frozen=True):
     Attributes:
         advice: The warnings about lines of the student's code.
         round: The number of the round of fresh seeds in which it ran, or 0 for the usual seeds.
+        loaded: The lab files that its nodes loaded.
     """
 
     verdict: TestVerdict
@@ -49,6 +52,7 @@ class Result(msgspec.Struct, frozen=True):
     suite: str
     advice: Sequence[str] = ()
     round: int = 0
+    loaded: Sequence[str] = ()
 
 
 class Visit(msgspec.Struct, frozen=True):
@@ -114,6 +118,7 @@ class Memory:
         self.program = read_program(self.files, [checklist.lab.name])
         self.code = _digest(msgspec.json.encode(self.program, order="sorted"))
         self.stubs = find_stubs(self.files, checklist.lab.files)
+        self._digests = {file: _digest(text.encode()) for file, text in self.program.items()}
         self._path = root / checklist.lab.name / CACHE_DIR / "progress.json"
         self.pages = PageCache(self._path.parent, self.program)
         self.record = Record(_digest(os.fsencode(os.path.realpath(root))))
@@ -148,8 +153,8 @@ class Memory:
     def current(self, name: str) -> Result | None:
         """Return a test's result, unless it is missing or old."""
         result = self.record.results.get(name)
-        is_current = result and (result.code, result.suite) == (self.code, self.suite)
-        return result if is_current else None
+        is_same_code = result and result.code == self._used_code(result.verdict, result.loaded)
+        return result if result and is_same_code and result.suite == self.suite else None
 
     def verdicts(self) -> dict[str, TestVerdict]:
         """Return the current verdicts by test."""
@@ -178,10 +183,17 @@ class Memory:
         results = ((name, self.current(name)) for name in self.checklist.required)
         return min(each.round if each and not self.has_failed(n) else 0 for n, each in results)
 
-    def add(self, verdict: TestVerdict, advice: Sequence[str] = (), round: int = 0) -> None:
-        """Record a verdict on the present code."""
+    def add(
+        self,
+        verdict: TestVerdict,
+        advice: Sequence[str] = (),
+        loaded: Sequence[str] = (),
+        round: int = 0,
+    ) -> None:
+        """Record a verdict on the present code. `loaded` has the files that the test's nodes loaded."""
         record, name = self.record, verdict.name
-        record.results[name] = Result(verdict, self.code, self.suite, advice, round)
+        code = self._used_code(verdict, loaded)
+        record.results[name] = Result(verdict, code, self.suite, advice, round, loaded)
         if not has_failure(verdict):
             record.passes[name] = self.code
         elif round and verdict.failure and verdict.counts and not is_stub(verdict):
@@ -232,8 +244,7 @@ class Memory:
 
     def save(self) -> None:
         """Store the record with the versions that it names, if the directory is writable."""
-        record = self.record
-        digests = {file: _digest(text.encode()) for file, text in self.program.items()}
+        record, digests = self.record, self._digests
         record.first, record.stubs = record.first or self.code, {*self.stubs}
         named = {record.first, *record.passes.values(), *record.finished.values()}
         record.versions = _only(record.versions | {self.code: digests}, named)
@@ -242,6 +253,10 @@ class Memory:
         with suppress(OSError):
             self._path.parent.mkdir(exist_ok=True)
             replace_file(self._path, msgspec.json.encode(record))
+
+    def _used_code(self, verdict: TestVerdict, loaded: Sequence[str]) -> str:
+        files = used_files(verdict, loaded, self.program)
+        return _digest(msgspec.json.encode({file: self._digests[file] for file in files}))
 
     def _edit(self, version: str, step: str = "", is_regression: bool = False) -> Edit | None:
         digests = self.record.versions.get(version)

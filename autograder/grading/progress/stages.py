@@ -12,7 +12,7 @@ from autograder.base.verdict import TestVerdict
 from autograder.grading.progress.checklist import checklist_of
 from autograder.grading.progress.memory import Memory
 from autograder.grading.progress.unwritten import may_use
-from autograder.grading.sources import syntax_error
+from autograder.grading.sources import read_source, syntax_error
 from autograder.report.progress import Progress, Stage
 from autograder.report.summary import has_failure, is_stub
 
@@ -22,8 +22,8 @@ def progress_of_run(
 ) -> Progress | None:
     """Return the progress that a run shows, or None unless the student is in the middle of the lab.
 
-    They are while stubs remain, and while `autograder next` is at one of its steps. The result is also
-    None if the run skipped the tests that would decide it.
+    They are while stubs remain, while `autograder next` is at one of its steps, and between the two
+    stages of a step. The result is also None if the run skipped the tests that would decide it.
 
     Args:
         lab: The lab, with the course's tests.
@@ -39,11 +39,11 @@ def progress_of_run(
     memory = Memory(checklist, root, files)
     has_stubs = any(stub in memory.stubs for step in checklist.steps for stub in step.stubs)
     steps = steps_named(checklist.steps, part) if part else checklist.steps
-    if len(steps) < 2 or not (has_stubs or memory.stop):
-        return None
+    is_midway = len(steps) > 1 and (has_stubs or memory.stop)
     for index, step in enumerate(steps):
         if found := progress_at(memory, step, verdicts):
-            return replace(found, steps=steps, index=index)
+            is_shown = is_midway or (step.first_stage and _lacks_names(memory.files, step))
+            return replace(found, steps=steps, index=index) if is_shown else None
         if not checklist.required.intersection(step.tests) <= verdicts.keys():
             break
     return None
@@ -57,6 +57,11 @@ def progress_at(memory: Memory, step: Step, verdicts: Mapping[str, TestVerdict])
     if not (failed := list(filter(has_failure, tests))):
         return None
     stage, steps = _stage(memory, step, failed), checklist.steps
+    premature = [test for test in failed if _is_premature(memory, test)]
+    if any(not is_stub(test) and test not in premature for test in failed):
+        tests = [test for test in tests if test not in premature]
+    elif premature and stage is Stage.WRITTEN:
+        stage = Stage.UNKNOWN
     stubs = {stub: line for stub, line in memory.stubs.items() if stub in step.stubs}
     files = () if any(map(is_load_error, failed)) else checklist.files
     errors = [each for file in files if (each := syntax_error(file, memory.program.get(file, "")))]
@@ -84,10 +89,34 @@ def _stage(memory: Memory, step: Step, failed: Sequence[TestVerdict]) -> Stage:
         return Stage.UNKNOWN if visit.step_code == memory.code_of(step) else Stage.WRITTEN
     steps = memory.checklist.steps
     stage = _stage_on_arrival(steps, steps.index(step), memory.stubs, memory.stop)
-    if stage is Stage.UNKNOWN and step.uses and not may_use(memory.files, step.files, step.uses):
+    if stage is Stage.UNKNOWN and _lacks_names(memory.files, step):
         return Stage.UNWRITTEN
     is_python_error = stage is Stage.UNKNOWN and any(map(_is_python_error, failed))
     return Stage.WRITTEN if is_python_error else stage
+
+
+def is_premature(test: TestVerdict, steps: Sequence[Step], root: Path) -> bool:
+    """Return whether a test has failed before the student has written the code that it checks.
+
+    For example, the approach of `kv` begins with a server that accepts every put. Two racing puts both
+    succeed there, but that server is unfinished and not broken, because nothing in it reads
+    `PreconditionFailed`. A stub, a load error and an infinite loop explain themselves.
+    """
+    step = next((step for step in steps if test.name in step.tests), None)
+    if not (step and test.failure) or is_stub(test) or is_load_error(test) or test.infinite_loop:
+        return False
+    return test.name not in step.first_stage and _lacks_names(root, step)
+
+
+def _is_premature(memory: Memory, test: TestVerdict) -> bool:
+    has_passed = test.name in memory.record.passes
+    return not has_passed and is_premature(test, memory.checklist.steps, memory.files)
+
+
+def _lacks_names(root: Path, step: Step) -> bool:
+    """Return whether a step's files exist, and use none of the names that its code needs."""
+    is_present = all(read_source(root, file) for file in step.files)
+    return bool(step.uses) and is_present and not may_use(root, step.files, step.uses)
 
 
 def is_load_error(test: TestVerdict) -> bool:

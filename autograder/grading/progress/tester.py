@@ -17,11 +17,13 @@ from autograder.grading.advice import advice_of
 from autograder.grading.explaining import DeferredExplanations
 from autograder.grading.findings import charge_findings
 from autograder.grading.grade import GradingRequest, VerdictCollector
+from autograder.grading.loaded_files import loaded_files_of
 from autograder.grading.suite_session import KEPT_RUNNER, KeptRunner, suite_session
 from autograder.grading.tests import all_tests, undecided, weighted
 from autograder.report.summary import has_failure
 
-Receiver = Callable[[TestVerdict, Sequence[str]], None]  # of each verdict, with its advice
+# Of each verdict, with its advice and the files that its nodes loaded.
+Receiver = Callable[[TestVerdict, Sequence[str], Sequence[str]], None]
 
 
 @dataclass(frozen=True)
@@ -80,7 +82,7 @@ class _Batches:
         self._receive = receive
         self._runner = runner
         self._session: pytest.Session | None = None
-        self._advice: dict[str, list[str]] = {}  # for each test that has ended
+        self._reports: dict[str, pytest.TestReport] = {}  # of each test that has ended
         self._sent: set[str] = set()
 
     def pytest_sessionstart(self, session: pytest.Session) -> None:
@@ -99,14 +101,14 @@ class _Batches:
             suite_session(config).runner.sandbox()  # waits for the zygotes
 
     def pytest_before_explaining(self, verdict: TestVerdict) -> None:
-        self._receive(weighted(self._lab, verdict), [])
+        self._receive(weighted(self._lab, verdict), [], [])
 
     @pytest.hookimpl(trylast=True)  # after the collector
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         if report.when == "setup" and report.passed:
             return
-        self._advice.setdefault(report.nodeid.rpartition("::")[2], advice_of(report))
-        while self._batches and self._advice.keys() >= {*self._batches[0]}:
+        self._reports.setdefault(report.nodeid.rpartition("::")[2], report)
+        while self._batches and self._reports.keys() >= {*self._batches[0]}:
             self._end_batch()
         for test in self._verdicts() if self._batches else ():
             # Only the end of the batch shows whether another test pays for a safety violation.
@@ -139,7 +141,10 @@ class _Batches:
     def _send(self, test: TestVerdict) -> None:
         if test.name not in self._sent:
             self._sent.add(test.name)
-            self._receive(test, self._advice.get(test.name, []))
+            if report := self._reports.get(test.name):
+                self._receive(test, advice_of(report), loaded_files_of(report))
+            else:
+                self._receive(test, [], [])
 
 
 def _fails(test: TestVerdict) -> bool:

@@ -16,7 +16,7 @@ from autograder.grading.grade import GradingRequest
 from autograder.grading.progress.tester import Job, Receiver, Tester
 
 _JobLine = tuple[str, list[list[str]], list[str]]
-_ResultLine = tuple[TestVerdict, list[str]] | None  # None ends a job
+_ResultLine = tuple[TestVerdict, list[str], list[str]] | None  # None ends a job
 
 
 class TesterProcess(ChildProcess):
@@ -60,8 +60,8 @@ def main() -> None:
     receive, send = connect_to_parent()
     tester = Tester()
 
-    def send_result(verdict: TestVerdict, advice: Sequence[str]) -> None:
-        send(msgspec.json.encode([verdict, advice]))
+    def send_result(verdict: TestVerdict, advice: Sequence[str], loaded: Sequence[str]) -> None:
+        send(msgspec.json.encode([verdict, advice, loaded]))
 
     while True:
         request, batches, options = msgspec.json.decode(receive(), type=_JobLine)

@@ -203,12 +203,12 @@ class Walk:
                     left, size = [*pending.values()].count(step), sizes[step]
                 self._announce(Activity(task, step, size - left, size))
 
-        def receive(verdict: TestVerdict, advice: Sequence[str]) -> None:
+        def receive(verdict: TestVerdict, advice: Sequence[str], loaded: Sequence[str]) -> None:
             if (step := pending.pop(verdict.name, None)) and has_failure(verdict):
                 failing.add(step)
             # An earlier test may reach a stub of the step that the student is in the middle of.
             if not (task is Task.RECHECK and is_stub(verdict)) and not self._memory.is_edited():
-                self._memory.add(verdict, advice, round)
+                self._memory.add(verdict, advice, loaded, round)
             announce()
 
         announce()
@@ -219,9 +219,9 @@ class Walk:
         """Run a test on one seed. Record and return its verdict only if it fails, with its explanation."""
         memory, failures = self._memory, []
 
-        def receive(verdict: TestVerdict, advice: Sequence[str]) -> None:
+        def receive(verdict: TestVerdict, advice: Sequence[str], loaded: Sequence[str]) -> None:
             if has_failure(verdict) and not memory.is_edited():
-                memory.add(verdict, advice)
+                memory.add(verdict, advice, loaded)
                 failures.append(verdict)
                 progress = progress_at(memory, step, memory.verdicts())
                 if progress and _repeats(verdict) and not self._lessons():
@@ -287,7 +287,7 @@ class Walk:
             request = repeat_job(self._memory, test.name, test.seed).request
             job = Job(replace(request, root=files, minimize=0, own_root=None), [[test.name]])
             verdicts: list[TestVerdict] = []
-            self._execute(job, lambda verdict, advice: verdicts.append(verdict))
+            self._execute(job, lambda verdict, *_: verdicts.append(verdict))
         if is_older := any(map(has_failure, verdicts)):
             del self._record.passes[test.name]
         return not is_older

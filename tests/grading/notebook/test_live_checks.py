@@ -21,10 +21,13 @@ from autograder.grading.notebook.check_run import RunnerProcess
 from autograder.grading.notebook.display import Failure, ResultsTable, TextScreen
 from autograder.grading.notebook.events import Checks, Decided, Event
 from autograder.grading.notebook.runner import SelectionError, select_tests
+from autograder.grading.progress.checklist import checklist_of
+from autograder.grading.progress.memory import Memory
 from autograder.notebook import check
+from autograder.report.progress import UNFINISHED
 from tests.helpers import write_root
 from tests.recordings import unpacked
-from tests.steps.programs import program
+from tests.steps.programs import first_stage, program, write_program
 
 LAB = LABS["lock"]
 SOLUTIONS = REPOSITORY / "solutions"
@@ -120,6 +123,23 @@ def test_a_failure_quotes_the_edit_since_its_pass_and_names_a_misspelling(tmp_pa
         assert text.index("This test passed before this edit:") < text.index("observed")
         assert "since this test passed: Lock.acquire in lock/lock.py" in text
     assert "assigns `verison`, which is never read" in repr(run.table)
+
+
+@pytest.mark.slow
+def test_a_check_ahead_of_the_code_breaks_nothing_and_keeps_earlier_passes(tmp_path):
+    def summary():
+        run = check_run.CheckRun(Checks(str(tmp_path), "kv", "", "", "..", 1, tests, output=True))
+        run.execute(TextScreen(run.table))
+        return "\n".join(run.table.overview())
+
+    write_root(tmp_path, first_stage("kv"))
+    tests = ("test_put_and_get", "test_clients_race_on_one_key")
+    assert UNFINISHED in (text := summary())
+    assert "breaks" not in text
+    write_root(tmp_path, {"kv/clerk.py": "EDIT = 1"})
+    assert [*Memory(checklist_of(LABS["kv"]), tmp_path).verdicts()] == ["test_put_and_get"]
+    write_program("kv", "1", tmp_path, "await_before_the_write")
+    assert "breaks linearizability" in summary()
 
 
 @pytest.mark.slow
