@@ -22,7 +22,8 @@ analysis.js    controls a second worker, which answers the editors' requests
 storage.js     saves code, results and progress; edition.js keeps the sites of one origin apart
 python.js      controls the worker and the status bar
 dom.js         creates elements
-gunzip.js      decompresses downloads, unless the host already has
+fetch_file.js  downloads a file, and decompresses it unless the host already has
+missing_files.js   offers to reload a page that lacks a script or a style sheet
 
 In a web worker, which the page can terminate:
 
@@ -41,6 +42,8 @@ with the versions that `npm/` and `requirements.txt` pin, and `precompile.py` ad
 The runtime is at most 10.5 MB, loads only in a workspace or when the reader presses a button, and
 contains only files that students may have. A cell's needs decide whether it gets a button or a note.
 Jedi (0.6 MB) is downloaded in addition when the reader first types, and networkx when it is imported.
+
+A failed or stalled download is named in the status bar, next to the button "Try again".
 
 The page survives a crash of the worker. A worker has no signals, so `LoopGuard` stops infinite loops by
 counting their iterations with `sys.monitoring`. A loop inside C code, such as `sum(itertools.count())`,

@@ -1,8 +1,9 @@
-// The page's side of the worker that runs analysis.py. It fails silently, because the editor works without it.
-import { pythonIdle } from "./python.js";
+// The page's side of the worker that runs analysis.py. Only a failed download is reported, because the editor works without it.
+import { clearFailure, pythonIdle, reportFailure } from "./python.js";
 
 const TIMEOUT_MS = 120_000; // for one request, which may include the download
 const RESTART_DELAY_MS = 5_000;
+const SUBJECT = "code completion";
 
 /** @type {Worker | undefined} */
 let worker;
@@ -15,7 +16,9 @@ export function enableAnalysis() {
   isEnabled = true;
 }
 
-/** @param {object} request */
+/** @typedef {{query: string, [argument: string]: unknown}} Request */
+
+/** @param {Request} request */
 function post(request) {
   const current = (worker ??= new Worker(new URL("worker.js", import.meta.url), { type: "module", name: "analysis" }));
   return new Promise((resolve) => {
@@ -28,8 +31,17 @@ function post(request) {
       failedAt = performance.now();
       resolve(null);
     }
-    current.onerror = fail;
+    function unavailable(/** @type {string} */ reason) {
+      fail();
+      reportFailure(SUBJECT, reason, () => {
+        failedAt = -Infinity;
+        analyze(request, () => true);
+      });
+    }
+    current.onerror = ({ message }) => unavailable(message ?? "a script is missing");
     current.onmessage = ({ data }) => {
+      if (data.kind === "ready") clearFailure(SUBJECT);
+      if (data.kind === "unavailable") unavailable(data.text);
       if (data.kind === "crashed") fail();
       if (data.kind !== "answer") return;
       clearTimeout(timer);
@@ -41,7 +53,7 @@ function post(request) {
 
 /**
  * Send a request after the earlier ones. Resolve to its answer, or to null if it failed or is no longer wanted.
- * @param {{query: string, [argument: string]: unknown}} request
+ * @param {Request} request
  * @param {() => boolean} isWanted
  * @returns {Promise<any>}
  */

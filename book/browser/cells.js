@@ -22,7 +22,7 @@ onChange(() => {
 
 // Replace a cell's code with an editor, and run it.
 export async function editCell(cell, bar) {
-  if (!(await loadEditor())) return;
+  if (!(await loadEditor(() => exclusively(() => editCell(cell, bar))))) return;
   const output = cell.querySelector(".cell_output") ?? cell.appendChild(element("div", "cell_output"));
   const { box, run } = makeRunnable(cell, states.get(cell), output, bar);
   cell.querySelector(".cell_input").replaceChildren(box);
@@ -31,7 +31,7 @@ export async function editCell(cell, bar) {
 
 // Put an editable copy of some consecutive cells below a question about them, and run it.
 export async function editCopy(cells, bar) {
-  if (!(await loadEditor())) return;
+  if (!(await loadEditor(() => exclusively(() => editCopy(cells, bar))))) return;
   const output = element("div", "cell_output"), originals = cells.map((cell) => states.get(cell));
   const source = originals.map((state) => state.source).join("\n\n");
   bar.after(output);
@@ -42,7 +42,7 @@ export async function editCopy(cells, bar) {
 
 // Replace the generated problem in `cell` with a random variant.
 export async function showVariant(cell) {
-  if (!(await loadEditor())) return; // which also loads the files that `execute` sends
+  if (!(await loadEditor(() => exclusively(() => showVariant(cell))))) return; // which also loads the files that `execute` sends
   const { problem } = cell.querySelector("[data-problem]").dataset, seed = Math.floor(Math.random() * 1e6);
   const source = `from book.figures.problems import variant\nvariant("${problem}", seed=${seed})`;
   const result = await execute(source, "Generating a variant…");

@@ -1,12 +1,12 @@
 // Adds a "Download SVG" button below each figure, including the figures of cells that the reader runs.
 import { element } from "./dom.js";
+import { toSvg } from "./svg.js";
 
 const FIGURES = ".book-figure, .run-picture";
 const outermostFigures = () =>
   [...document.querySelectorAll(`article :is(${FIGURES})`)].filter((each) => !each.parentElement.closest(FIGURES) && !each.matches(".figure-note, details"));
 
-async function download(figure) {
-  const { toSvg } = await import("./svg.js");
+function download(figure) {
   const page = location.pathname.split("/").at(-1).replace(/\.html$/, "") || "figure";
   const href = URL.createObjectURL(new Blob([toSvg(figure)], { type: "image/svg+xml" }));
   Object.assign(element("a"), { href, download: `${page}-${outermostFigures().indexOf(figure) + 1}.svg` }).click();

@@ -2,9 +2,9 @@
 import { enableAnalysis } from "./analysis.js";
 import { completions, signatures } from "./completion.js";
 import { element, note } from "./dom.js";
-import { gunzip } from "./gunzip.js";
+import { fetchFile } from "./fetch_file.js";
 import { indentation } from "./indentation.js";
-import { setStatus, statusBar } from "./python.js";
+import { clearFailure, reportFailure, statusBar } from "./python.js";
 import { ranLines } from "./ran_lines.js";
 import { loadFile, savedFiles } from "./storage.js";
 import { syntaxErrors } from "./syntax.js";
@@ -15,26 +15,21 @@ const MAX_HANGING_INDENT = 22; // characters; more would leave no room on a phon
 
 let loading, bundle, stubs;
 
-async function download(name, type) {
-  const response = await fetch(new URL(name, import.meta.url));
-  if (!response.ok) throw new Error(`${name}: HTTP ${response.status}`);
-  return gunzip(await response.blob(), type);
-}
-
 async function downloadEditor() {
-  const [script, data] = await Promise.all([download("editor.js.gz", "text/javascript"), download("labs.json.gz")]);
+  const [script, data] = await Promise.all([fetchFile("editor.js.gz", { type: "text/javascript" }), fetchFile("labs.json.gz")]);
   bundle = await import(URL.createObjectURL(script));
   stubs = JSON.parse(await data.text()).stubs;
 }
 
-// Resolve to whether the editor could be loaded. The other functions of this module require it.
-export async function loadEditor() {
+// Resolve to whether the editor could be loaded, and if not, offer to call `retry`. The other functions of this module require it.
+export async function loadEditor(retry) {
+  clearFailure("the editor");
   try {
     await (loading ??= downloadEditor());
     return true;
   } catch (error) {
     loading = undefined;
-    setStatus(`The editor could not be loaded (${error.message}). Check your connection and try again.`);
+    reportFailure("the editor", error.message, retry);
     return false;
   }
 }

@@ -2,7 +2,7 @@
 import { diagramFrame } from "./diagram.js";
 import { element, select } from "./dom.js";
 import { allFiles, loadEditor } from "./editors.js";
-import { callPython, runButton, setStatus } from "./python.js";
+import { callPython, exclusively, runButton, setStatus } from "./python.js";
 import { explorations } from "./records.js";
 
 const FAULTS = [1, 2, 3], SECONDS = [10, 30, 120];
@@ -25,7 +25,7 @@ function setUpExploration(cell, { lab, scenarios }) {
   output.hidden = true;
   const showLine = (text) => output.replaceChildren(element("p", "live-summary", text));
   const run = async () => {
-    if (!(await loadEditor())) return;
+    if (!(await loadEditor(() => exclusively(run)))) return;
     output.hidden = false;
     showLine("Starting…");
     const request = [lab, names[scenario.selectedIndex], FAULTS[faults.selectedIndex], SECONDS[seconds.selectedIndex]];

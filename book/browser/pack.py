@@ -35,7 +35,7 @@ PARTS = (
 # Packages of the autograder that cannot run in a browser.
 LEFT_OUT = ("cli", "course", "nbgrading", "services")
 UNUSED_FILES = (
-    "*.ipynb", "*.md", "*.proto", "*.pyi", "checkoff.toml", "steps.json",
+    "*.ipynb", "*.md", "*.proto", "*.pyi", "checkoff.toml",
     "suites/*/pictures/recordings/*.json",  # a workspace fetches one when it shows it
     # Only commands import these.
     "__main__.py", "report/terminal.py", "grading/debugger.py",
@@ -64,6 +64,12 @@ def pack(project: Path, html: Path) -> None:
     sizes = {name: (directory / name).stat().st_size for name in STARTUP_FILES}
     manifest = {"files": sizes, "lazy": LAZY_PACKAGES}
     (directory / "files.json").write_text(json.dumps(manifest), encoding="utf-8")
+
+
+def missing_files_notice() -> str:
+    """Return the script that must come before a page's other scripts and its style sheets."""
+    _, *lines = (HERE / "missing_files.js").read_text(encoding="utf-8").splitlines()
+    return f"<script>{' '.join(map(str.strip, lines))}</script>"
 
 
 def _course_archive(project: Path) -> bytes:

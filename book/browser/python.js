@@ -1,25 +1,51 @@
 // The page's side of the Python worker, and the status bar at the bottom of the window.
 import { button, element, link } from "./dom.js";
 
-const SILENCE_MS = 20_000; // after this long without a message, warn of an infinite loop
+const SILENCE_MS = 20_000; // after this long without a message, warn of an infinite loop or a stalled download
+const READY = "Ready.";
 
 const status = element("span");
 status.setAttribute("role", "status");
 const loadingBar = element("progress");
 loadingBar.setAttribute("aria-label", "Python download");
 const stopButton = button("Stop", () => restart("Stopped. Your code is unchanged."));
+const retryButton = button("Try again", retryDownloads);
 const licenses = Object.assign(link("Licenses", new URL("LICENSES.txt", import.meta.url)), { target: "_blank" });
-export const statusBar = element("div", "live-state", loadingBar, status, stopButton, licenses);
-statusBar.hidden = loadingBar.hidden = stopButton.hidden = true;
+export const statusBar = element("div", "live-state", loadingBar, status, retryButton, stopButton, licenses);
+statusBar.hidden = loadingBar.hidden = retryButton.hidden = stopButton.hidden = true;
 document.body.append(statusBar);
 
+const failures = new Map(); // the reason and the retry of each failed download, by its subject
+let activity = "";
+
+// Show what Python is doing. A failed download stays in view beside that.
 export function setStatus(text) {
-  statusBar.hidden = false;
-  if (status.textContent !== text) status.textContent = text; // or a screen reader repeats it
+  activity = text;
+  const subjects = new Intl.ListFormat("en").format(failures.keys()), [first] = failures.values();
+  const failure = first && `${subjects[0].toUpperCase()}${subjects.slice(1)} could not be loaded (${first.reason}).`;
+  const shown = [failure && text === READY ? "" : text, failure].filter(Boolean).join(" ");
+  statusBar.hidden = !shown;
+  retryButton.hidden = !failure;
+  if (status.textContent !== shown) status.textContent = shown; // or a screen reader repeats it
+}
+
+// Report that the download of a subject such as "the editor" has failed, and offer to call `retry`.
+export function reportFailure(subject, reason, retry) {
+  failures.set(subject, { reason, retry });
+  setStatus(activity);
+}
+
+export const clearFailure = (subject) => failures.delete(subject) && setStatus(activity);
+
+function retryDownloads() {
+  for (const [subject, { retry }] of [...failures]) {
+    clearFailure(subject);
+    retry();
+  }
 }
 
 let worker, ready, request, silenceTimer, busy;
-let idleStatus = "Ready.";
+let idleStatus = READY;
 const restartListeners = [], idleWaiters = [];
 
 // Call `listener` when Python is restarted and so loses its variables.
@@ -39,13 +65,16 @@ export const pythonIdle = () => new Promise((resolve) => {
 export function startPython(text = "Loading Python…") {
   if (worker) return;
   ready = loadingBar.hidden = false;
-  loadingBar.value = 0;
+  clearFailure("Python");
   setStatus(text);
   worker = new Worker(new URL("worker.js", import.meta.url), { type: "module" });
-  worker.onerror = (event) => crashed(event.message ?? "a file is missing");
+  showDownload(0);
+  worker.onerror = (event) => (ready ? crashed : unavailable)(event.message ?? "a script is missing");
   worker.onmessage = ({ data }) => {
-    if (data.kind === "loading") loadingBar.value = data.fraction;
+    if (data.kind === "loading") showDownload(data.fraction);
+    else if (data.kind === "unavailable") unavailable(data.text);
     else if (data.kind === "ready") {
+      showDownload(1);
       loadingBar.hidden = ready = true;
       if (request) resetSilenceTimer();
       else setStatus(idleStatus);
@@ -59,6 +88,19 @@ export function startPython(text = "Loading Python…") {
   };
 }
 
+// Show the progress of the download. One that stalls may still go on, so the reader decides whether to start it again.
+function showDownload(fraction) {
+  loadingBar.value = fraction;
+  clearFailure("Python");
+  clearTimeout(silenceTimer);
+  if (fraction < 1) silenceTimer = setTimeout(reportFailure, SILENCE_MS, "Python", "the download has stalled", downloadAgain);
+}
+
+function downloadAgain() {
+  terminate();
+  startPython();
+}
+
 function resetSilenceTimer() {
   const { text } = request;
   clearTimeout(silenceTimer);
@@ -67,6 +109,7 @@ function resetSilenceTimer() {
 }
 
 function terminate() {
+  worker.onmessage = worker.onerror = null;
   worker.terminate();
   worker = undefined;
   for (const listener of restartListeners) listener();
@@ -79,12 +122,17 @@ export function restart(reason) {
   startPython(`${reason} Restarting Python…`);
 }
 
+// An immediate restart would fail in the same way, forever.
+function unavailable(reason) {
+  terminate();
+  ready = false;
+  loadingBar.hidden = true;
+  idleStatus = READY;
+  setStatus("");
+  reportFailure("Python", reason, startPython);
+}
+
 function crashed(error) {
-  if (!ready) {
-    terminate(); // an immediate restart would fail in the same way, forever
-    loadingBar.hidden = true;
-    return setStatus(`Python could not be loaded (${error}). Check your connection and try again.`);
-  }
   if (/recursion|call stack|stack size/i.test(error)) error = "the call stack overflowed";
   else if (/memory|allocation|array buffer/i.test(error)) error = "the program ran out of memory";
   restart(`Python crashed: ${error}. Your code is unchanged.`);

@@ -4,40 +4,31 @@ import { loadFile, savedFiles } from "./storage.js";
 /** @typedef {{ files: string[], hash: string, suite: string }} Stamp */
 /** @typedef {{ suite: string, labFiles: string[] }} Lab */
 
-const IMPORT = /\b(?:from|import)\s(?:[^(\n\\]|\\\n)*(?:\([^()]*\))?/g;
+/** @typedef {(file: string) => string | undefined} Load */
 
 /**
  * @param {string[]} files
  * @param {number} factor
+ * @param {Load} load
  */
-function polynomialHash(files, factor) {
-  const text = JSON.stringify(files.map(loadFile));
+function polynomialHash(files, factor, load = loadFile) {
+  const text = JSON.stringify(files.map(load));
   let hash = 0;
   for (let i = 0; i < text.length; i += 1) hash = (Math.imul(hash, factor) + text.charCodeAt(i)) | 0;
   return hash;
 }
 
 // With a small factor, changes to two adjacent characters could cancel out.
-const hashOf = (/** @type {string[]} */ files) => polynomialHash(files, 0x9e3779b1).toString(36);
+const hashOf = (/** @type {string[]} */ files, load = loadFile) => polynomialHash(files, 0x9e3779b1, load).toString(36);
 
 /**
- * Stamp `files`, and the reader's other files that they import, directly or not.
- * @param {string[]} files
+ * Return a function that stamps files as they are now, even if the reader edits them meanwhile.
  * @param {Lab} lab
- * @returns {Stamp}
+ * @returns {(files: string[]) => Stamp}
  */
-export function stampOf(files, { suite }) {
-  const covered = new Set(files), saved = savedFiles();
-  for (const file of covered) {
-    for (const statement of loadFile(file)?.match(IMPORT) ?? []) {
-      const words = new Set([file.split("/")[0], ...statement.split(/\W+/)]);
-      for (const other of saved) {
-        const [directory, module] = other.split(/[/.]/);
-        if (words.has(directory) && words.has(module)) covered.add(other);
-      }
-    }
-  }
-  return { files: [...covered], hash: hashOf([...covered]), suite };
+export function stamper({ suite }) {
+  const texts = new Map(savedFiles().map((file) => [file, loadFile(file)]));
+  return (files) => ({ files, hash: hashOf(files, (/** @type {string} */ file) => texts.get(file)), suite });
 }
 
 /**

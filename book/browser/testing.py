@@ -14,9 +14,10 @@ from typing import Any
 import msgspec
 import pytest
 
-from autograder.base.catalog import GIVEN, NO_CAP, REPOSITORY
+from autograder.base.catalog import GIVEN, LABS, NO_CAP, REPOSITORY
 from autograder.base.failure import INVARIANTS, case_prefix
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
+from autograder.base.steps import steps_of
 from autograder.base.verdict import NEEDS_PROCESSES, Function, TestVerdict, Verdict
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay import FaultReplay
@@ -31,11 +32,15 @@ from autograder.cluster.runner.variants import Test
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.grading.advice import advice_of
 from autograder.grading.failure_pages import failure_pages
+from autograder.grading.loaded_files import loaded_files_of
 from autograder.grading.node_states import NOT_RECORDED
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
 from autograder.grading.progress.changes import Files
+from autograder.grading.progress.stages import is_premature
+from autograder.grading.progress.used_files import used_files
 from autograder.grading.source_warnings import find_notices
+from autograder.grading.sources import read_program
 from autograder.grading.tests import sum_up
 from autograder.report.code_text import excerpt_of
 from autograder.report.failure_text import split_fields
@@ -102,7 +107,7 @@ def run_tests(request_json: str, files: Files, solutions: Path, send: Send) -> N
             str(solutions), request.lab, request.part, figures, "labs", 1, request.names, seed,
             output=True,
         )  # fmt: skip
-        reporter = _Reporter(request, files, Path(figures), send)
+        reporter = _Reporter(request, files, solutions, Path(figures), send)
         runner.run(checks, reporter, plugins=[reporter])
 
 
@@ -175,15 +180,19 @@ def _printed(output: str, shown: str) -> str:
 class _Reporter:
     """A `runner.Writer` that forwards events to the page, and the pytest plugin of the run."""
 
-    def __init__(self, request: Request, files: Files, figures: Path, send: Send) -> None:
+    def __init__(
+        self, request: Request, files: Files, solutions: Path, figures: Path, send: Send
+    ) -> None:
         self._lab, self._names = request.lab, request.names
         self._baselines, self._files = request.baselines, files
-        self._figures = figures
+        self._solutions, self._figures = solutions, figures
+        self._steps = steps_of(LABS[request.lab])
         self._send = send
         self._remaining = 0  # planned tests without a result
         self._cap: float = NO_CAP
         self._has_stopped = False
         self._advice: set[str] = set()
+        self._loaded: dict[str, list[str]] = {}  # by test
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
@@ -212,6 +221,7 @@ class _Reporter:
 
     @pytest.hookimpl(tryfirst=True)  # before the test's result is sent
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        self._loaded[report.nodeid.rpartition("::")[2]] = loaded_files_of(report)
         for text in sorted({*advice_of(report)} - self._advice):
             self._advice.add(text)
             self._send("advice", text)
@@ -242,11 +252,13 @@ class _Reporter:
         shown, folded = split_fields(
             msgspec.structs.replace(verdict, evidence=observed, failure=failure)
         )
-        fields = folded | shown
+        fields, is_early = folded | shown, self._is_premature(verdict)
         return {
             "name": verdict.name,
             "verdict": verdict.verdict.value,
             "attempted": verdict.is_attempted,
+            "premature": is_early,
+            "files": self._used_files(verdict),
             "points": verdict.points,
             "max_points": verdict.max_points,
             "guarantee": verdict.promise,
@@ -255,9 +267,9 @@ class _Reporter:
             "problem": self._describe_problem(verdict, fields),
             "edit": self._describe_edit(verdict),
             "details": fields.get("details", ""),
-            "breaks": sum_up(self._lab, [verdict], []).broken_guarantees,
+            "breaks": [] if is_early else sum_up(self._lab, [verdict], []).broken_guarantees,
             "cap": self._cap if self._cap < NO_CAP else None,
-            "findings": describe_findings([verdict]),
+            "findings": {} if is_early else describe_findings([verdict]),
             "state": "" if verdict.state == NOT_RECORDED else block(verdict.state, MAX_EVIDENCE),
             "notice": verdict.state if verdict.has_diverged else "",
             "seed": str(verdict.seed),
@@ -267,6 +279,16 @@ class _Reporter:
             "recorded": verdict.diverged is not None,
             "diagram": figure and _preview(verdict.name, figure),
         }
+
+    def _used_files(self, verdict: TestVerdict) -> list[str]:
+        loaded = self._loaded.get(verdict.name, [])
+        labs = self._lab, *(file.partition("/")[0] for file in loaded)
+        return used_files(verdict, loaded, read_program(self._solutions, labs))
+
+    def _is_premature(self, verdict: TestVerdict) -> bool:
+        edit = self._baselines.last_pass(verdict.name, self._files)
+        has_passed = bool(edit and edit.is_regression)
+        return not has_passed and is_premature(verdict, self._steps, self._solutions)
 
     def _describe_edit(self, verdict: TestVerdict) -> dict[str, object] | None:
         if verdict.verdict is not Verdict.FAIL:

@@ -1,53 +1,60 @@
 // Runs Python in a web worker, so that the page can stop it at any time and survives its crashes.
 import { loadBytecode, saveBytecode } from "./bytecode.js";
-import { gunzip } from "./gunzip.js";
+import { fetchFile } from "./fetch_file.js";
 import { loadPyodide } from "./pyodide.js";
 import { unpack } from "./unpack.js";
 
 // The editor has a second worker, which runs analysis.py in place of runner.py.
 const isAnalysis = self.name === "analysis";
 const base = new URL("./", import.meta.url);
-// There is no top-level await, because a message that arrived during it would be lost.
-const manifest = fetch(new URL("files.json", base)).then((response) => response.json());
-let loadedBytes = 0;
+const send = (kind, text) => postMessage({ kind, text });
+const fetchJson = async (name) => JSON.parse(await (await fetchFile(name)).text());
 
-// Download a file as a Blob, and report the overall progress to the page.
-async function download(name) {
-  const totalBytes = Object.values((await manifest).files).reduce((a, b) => a + b, 0);
-  const response = await fetch(new URL(name, base));
-  if (!response.ok) throw new Error(`${name}: HTTP ${response.status}`);
-  const chunks = [];
-  const reader = response.body.getReader();
-  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-    chunks.push(chunk.value);
-    loadedBytes += chunk.value.length;
-    postMessage({ kind: "loading", fraction: loadedBytes / totalBytes });
-  }
-  return new Blob(chunks);
+// Download everything that Python needs, and report the overall progress to the page. Pyodide must get only files that
+// have arrived, because it waits forever for one that fails.
+async function downloadRuntime() {
+  const manifest = await fetchJson("files.json"), totalBytes = Object.values(manifest.files).reduce((a, b) => a + b, 0);
+  let loadedBytes = 0;
+  const onBytes = (size) => postMessage({ kind: "loading", fraction: (loadedBytes += size) / totalBytes });
+  const download = (name, type) => fetchFile(name, { type, onBytes });
+  const [wasm, loader, library, lock, ...archives] = await Promise.all([
+    download("pyodide.asm.wasm.gz", "application/wasm"),
+    download("pyodide.asm.mjs.gz", "text/javascript"),
+    download("python_stdlib.zip.gz"),
+    fetchJson("lock.json"),
+    ...["packages.zip.gz", "course.zip.gz", ...(isAnalysis ? ["jedi.zip.gz"] : [])].map((name) => download(name)),
+  ]);
+  return { wasm, loader, library, lock, archives, lazy: manifest.lazy };
 }
 
-// Large files are stored compressed, so that they are small even on hosts that do not compress.
-const downloadGzip = async (name, type) => gunzip(await download(name), type);
-
-// Pyodide fetches its WebAssembly under a fixed name, so intercept that request.
-const realFetch = self.fetch;
-const wasm = downloadGzip("pyodide.asm.wasm.gz", "application/wasm").then((blob) => new Response(blob));
-self.fetch = (resource, ...options) =>
-  String(resource?.url ?? resource).endsWith("pyodide.asm.wasm") ? wasm : realFetch(resource, ...options);
+// Download a package synchronously, because an import statement cannot await.
+function fetchPackage(python, name) {
+  const request = new XMLHttpRequest();
+  try {
+    request.open("GET", new URL(`${name}.zip`, base), false);
+    request.responseType = "arraybuffer";
+    request.send();
+    python.unpackArchive(request.response, "zip", { extractDir: "/course" });
+  } catch (error) {
+    // The page then ends this worker, before the error can become the result of a test.
+    send("unavailable", `${name}.zip: ${request.status >= 400 ? `HTTP ${request.status}` : "incomplete download"}`);
+    throw error;
+  }
+}
 
 async function start() {
-  const names = ["packages.zip.gz", "course.zip.gz", ...(isAnalysis ? ["jedi.zip.gz"] : [])];
-  const archives = Promise.all(names.map(async (name) => (await downloadGzip(name)).arrayBuffer()));
-  const library = URL.createObjectURL(await downloadGzip("python_stdlib.zip.gz"));
-  const loader = await import(URL.createObjectURL(await downloadGzip("pyodide.asm.mjs.gz", "text/javascript")));
+  const { wasm, loader, library, lock, archives, lazy } = await downloadRuntime(), realFetch = self.fetch;
+  // Pyodide fetches its WebAssembly under a fixed name, so intercept that request.
+  self.fetch = async (resource, ...options) =>
+    String(resource?.url ?? resource).endsWith("pyodide.asm.wasm") ? new Response(wasm) : realFetch(resource, ...options);
   const python = await loadPyodide({
     indexURL: base.href,
-    stdLibURL: library,
-    createPyodideModule: loader.default,
-    lockFileContents: await (await fetch(new URL("lock.json", base))).json(),
+    stdLibURL: URL.createObjectURL(library),
+    createPyodideModule: (await import(URL.createObjectURL(loader))).default,
+    lockFileContents: lock,
     env: { HOME: "/", PYTHONDONTWRITEBYTECODE: "1", PYTHONHASHSEED: "1" }, // so that Stop and a reload change no run
   });
-  for (const archive of await archives) unpack(archive, python.FS, "/course");
+  for (const archive of archives) unpack(await archive.arrayBuffer(), python.FS, "/course");
   python.globals.set("saved_bytecode", await loadBytecode());
   python.runPython(`
 import gc, sys
@@ -57,14 +64,8 @@ bytecode = BytecodeCache(saved_bytecode.to_bytes())
 bytecode.install()
 `);
   if (isAnalysis) return python;
-  python.globals.set("lazy_packages", python.toPy((await manifest).lazy));
-  python.globals.set("fetch_package", (name) => {
-    const request = new XMLHttpRequest(); // synchronous, because an import statement cannot await
-    request.open("GET", new URL(`${name}.zip`, base), false);
-    request.responseType = "arraybuffer";
-    request.send();
-    python.unpackArchive(request.response, "zip", { extractDir: "/course" });
-  });
+  python.globals.set("lazy_packages", python.toPy(lazy));
+  python.globals.set("fetch_package", (name) => fetchPackage(python, name));
   python.runPython(`
 from book.browser import runner
 runner.initialize(set(lazy_packages), fetch_package)
@@ -82,12 +83,13 @@ function tidyUp(python, mayHaveLooped) {
   if (mayHaveLooped) python.runPython("gc.collect()");
 }
 
-const send = (kind, text) => postMessage({ kind, text });
-const ready = start();
-ready.then(() => send("ready"), (error) => send("crashed", String(error)));
+// There is no top-level await, because a message that arrived during it would be lost.
+const ready = start().catch((error) => send("unavailable", error.message));
+ready.then((python) => python && send("ready"));
 
 self.onmessage = async ({ data: { name, args } }) => {
   const python = await ready;
+  if (!python) return;
   try {
     const runner = python.pyimport(isAnalysis ? "book.browser.analysis" : "book.browser.runner");
     const result = runner[name](...args.map((arg) => python.toPy(arg)), send);

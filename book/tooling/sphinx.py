@@ -33,7 +33,7 @@ from autograder.course.errors import CourseError
 from autograder.course.stubs.notebook import pages_in
 from book.browser.marks import mark_cells, mark_files
 from book.browser.needs import IMPORTABLE_VARIABLE, OUTPUT_VARIABLE, read_needs
-from book.browser.pack import SITE_DIRECTORY, pack, write_importable
+from book.browser.pack import SITE_DIRECTORY, missing_files_notice, pack, write_importable
 from book.browser.workspace.pages import find_workspaces, lab_index, write_workspaces
 from book.tooling.cache_key import cache_key
 from book.tooling.contents import built_contents
@@ -198,6 +198,7 @@ def finish(app: Sphinx, error: Exception | None) -> None:
     write_workspaces(workspaces, _project(app) / "labs", html, app.config.html_title)
     data = script_json(lab_index(workspaces))
     head = f'<script type="application/json" id="lab-index">{data}</script>{LOADER}'
+    notice = missing_files_notice()
     for page, text in pages.items():
         if page.name != "search.html":
             text = SEARCH_SCRIPTS.sub("", text)
@@ -206,6 +207,8 @@ def finish(app: Sphinx, error: Exception | None) -> None:
         text = _deduplicate(_deduplicate(text, "style"), "script", last=True)
         if 'class="main-path"' in text:  # a redirect has no sidebar
             text = OLD_HEAD.sub("", text).replace("</head>", f"{head}</head>", 1)
+            if notice not in text:
+                text = text.replace("<title>", f"{notice}<title>", 1)
         page.write_text(text, encoding="utf-8")
     remove_unused_css(html)
 

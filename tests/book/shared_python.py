@@ -23,7 +23,7 @@ _OWNER = """(script) => {
       worker.onmessage = ({ data }) => {
         if (["loading", "ready"].includes(data.kind)) return;
         channel.postMessage({ to: clients[0], data });
-        if (["ended", "crashed"].includes(data.kind)) clients.shift();
+        if (["ended", "crashed", "unavailable"].includes(data.kind)) clients.shift();
       };
       clients.push(client);
       worker.postMessage(message);
@@ -46,7 +46,7 @@ window.Worker = class {
     this.channel = new BroadcastChannel(name);
     this.channel.onmessage = ({ data: { to, data } }) => {
       if (to !== this.client) return;
-      if (!isResetting || data.kind === "crashed") this.onmessage({ data });
+      if (!isResetting || ["crashed", "unavailable"].includes(data.kind)) this.onmessage({ data });
       else if (data.kind === "ended") {
         isResetting = false;
         this.onmessage({ data: { kind: "ready" } });

@@ -18,7 +18,7 @@ tests.js       the Tests tab: runs tests and lists them
 problems.js    groups the failed tests, with one line for each problem
 details.js     shows the selected test; debugger.js records its run, and source.js its source
 advice.js      shows advice about the code, even on a pass
-banner.js      announces a finished step or lab
+banner.js      announces a passed check, or a finished step or lab
 play.js        the Play tab, which hosts the stage (stage.js) of `autograder.play`
 replays.js     asks Python about the game; stored_game.js keeps it, and saved_test.js shows its test
 results.js     saves each test's latest result
@@ -37,8 +37,8 @@ course reaches the others months later. The steps are those of `autograder/base/
 - Its approach is shown in place or as its first hint. The switch is that of `book/tooling/modes.py`.
 - Its rules are those that the page quotes, followed by the others that its tests cite with `@enforces`.
 - It opens the first of its files.
-- It puts the cursor at the first unfinished method that its text names or, in a newly opened file, at the
-  first unfinished one. After a reload, the cursor returns to its place instead. The page never selects
+- It puts the cursor at its first unfinished stub or, if it has none and the file is newly opened, at the
+  file's first one. After a reload, the cursor returns to its place instead. The page never selects
   code, and opening a step does not focus the editor, so a stray key changes nothing.
 - Its cells with the tag `demo` get a button, and one with the tag `play` becomes a button that opens
   the Play tab. Other cells are left out, and so are the terminal's commands.
@@ -51,10 +51,14 @@ untouched stub, the tab shows a stored recording of our solution, and Python is 
 needed. The ending of a finished lab opens the game running from its start, with the lab's `EXAMPLE` if
 the reader has made no move. A game is stored like a result, and is not exported.
 
-A result has a stamp: hashes of the lab's tests and of the workspace's files, with the files that they
-import. A test on the reader's own layers also covers those. A pass whose stamp no longer matches
-stays in the counts as old, but earns no tick until it is rerun or the edit is undone. When the last
-unsolved test passes, the old passes are rerun. The editor's marks also need a matching stamp.
+A result has a stamp: hashes of the lab's tests and of the files that its test uses, which Python finds as
+it does for `autograder next`. A pass whose stamp no longer matches stays in the counts as old, but earns
+no tick until it is rerun or the edit is undone. When the last unsolved test passes, the old passes are
+rerun. An old failure is listed as a problem only until a later run has a result in its step. The
+editor's marks also need a matching stamp.
+
+As in a terminal, a failure that the step's unwritten code explains is "Not finished yet", and breaks no
+guarantee. "Run all steps" ends at the first step that failed.
 
 A failed test's baseline is the version of the files with which it last passed on all seeds or, if it never
 has, the version that first finished the nearest earlier step. The field "Changed" names the functions

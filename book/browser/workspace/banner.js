@@ -1,27 +1,30 @@
-// The banners above the tests and beside the game, which announce a finished step or lab and offer the next action.
-import { element, link } from "../dom.js";
+// The banners above the tests and beside the game, which announce a passed check or a finished step or lab, and offer the next action.
+import { button, element, link } from "../dom.js";
 import { progressOf } from "../passes.js";
 import { runButton } from "../python.js";
 import { onChange } from "../storage.js";
 import { terminalNote } from "../terminal.js";
 import { count, lab, required, runnable, scored } from "./lab.js";
-import { inState, isUnfinished, unsolved } from "./results.js";
+import { showPane } from "./layout.js";
+import { inState, isUnfinished, problemsOf, tallyOf, unsolved } from "./results.js";
 
 /** @typedef {import("../passes.js").Progress} Progress */
-/** @typedef {{ id: string, title: string, tests: string[] }} Step */
-/** @typedef {{ text: string, next?: [string, string], rerun?: string[], terminal?: string[], offersGame?: boolean, isWarning?: boolean }} Banner */
+/** @typedef {{ id: string, title: string, tests: string[], checks: { part: string, runnable: string[] }[] }} Step */
+/** @typedef {{ text: string, next?: [string, string], rerun?: string[], terminal?: string[], offersGame?: boolean, offersStep?: boolean, isWarning?: boolean }} Banner */
 
 const box = /** @type {HTMLElement} */ (document.getElementById("finished"));
 /** @type {string[]} */
 const counted = required(Object.keys(lab.tests));
 
 /**
- * Return the tests that passed with older code, if rerunning them could finish the lab.
+ * Return the tests that passed with older code, including the optional ones, if rerunning them could finish the lab.
  * @param {Progress} progress
  * @returns {string[]}
  */
-export const testsToConfirm = (progress) =>
-  unsolved(counted, progress).length ? [] : counted.filter((name) => progress.old.has(name) || progress.released.has(name));
+export function testsToConfirm(progress) {
+  const old = Object.keys(lab.tests).filter((name) => progress.old.has(name) || progress.released.has(name));
+  return unsolved(counted, progress).length || !required(old).length ? [] : old;
+}
 
 /** @param {Progress} progress */
 export const isLabFinished = (progress) => !unsolved(counted, progress).length && !testsToConfirm(progress).length;
@@ -46,13 +49,25 @@ function labBanner(step, progress) {
 }
 
 /**
+ * Announce the last check that an unfinished step has passed, unless it has a problem to show.
+ * @param {Step} step
+ * @param {Progress} progress
+ * @returns {Banner | undefined}
+ */
+function checkBanner(step, progress) {
+  const check = step.checks.findLast((each) => tallyOf(each.runnable, progress).isComplete);
+  if (!check || problemsOf(step.tests, progress).length) return undefined;
+  return { text: `✓ The check ${check.part ? `${check.part} ` : ""}passed.`, offersStep: true };
+}
+
+/**
  * @param {Step} step
  * @param {Progress} progress
  * @returns {Banner | undefined}
  */
 function bannerOf(step, progress) {
   const tests = scored(step.tests), here = runnable(tests);
-  if (inState(here, progress, "passed").length < here.length) return undefined;
+  if (inState(here, progress, "passed").length < here.length) return checkBanner(step, progress);
   /** @type {Step[]} */
   const steps = lab.steps, index = steps.indexOf(step);
   const failures = (/** @type {Step} */ each) => inState(required(each.tests), progress, "failed").length;
@@ -71,7 +86,7 @@ function bannerOf(step, progress) {
  * @param {Step} step
  * @param {Progress} progress
  * @param {boolean} isRunning
- * @param {(names: string[]) => Promise<void>} run
+ * @param {(names: string[]) => Promise<unknown>} run
  */
 export function updateBanner(step, progress, isRunning, run) {
   const banner = isRunning ? undefined : bannerOf(step, progress), shown = JSON.stringify(banner ?? null);
@@ -80,8 +95,8 @@ export function updateBanner(step, progress, isRunning, run) {
   box.hidden = !banner;
   box.replaceChildren();
   if (!banner) return;
-  const { text, next, rerun, terminal, offersGame, isWarning } = banner;
-  const action = rerun ? runButton("Rerun them", () => run(rerun)) : next && link(...next);
+  const { text, next, rerun, terminal, offersGame, offersStep, isWarning } = banner;
+  const action = rerun ? runButton("Rerun them", () => run(rerun)) : offersStep ? button("Continue the step", () => showPane("step")) : next && link(...next);
   box.className = isWarning ? "warning" : "";
   box.append(element("p", "", text, terminal?.length ? terminalNote(terminal) : ""), action ? Object.assign(action, { className: "primary" }) : "");
   if (offersGame) box.append(link("Watch it run", endingAddress()));

@@ -1,5 +1,5 @@
 // Copies of the files with which each test last passed, and with which each step was first finished.
-import { textOf } from "../editors.js";
+import { allFiles } from "../editors.js";
 import { loadPasses } from "../passes.js";
 import { isStamp } from "../stamps.js";
 import { BASELINES, loadRecord, saveRecord } from "../storage.js";
@@ -55,26 +55,25 @@ function baselineOf(test, copies) {
 export class Baselines {
   /**
    * @param {string[]} tests
-   * @param {(test: string) => import("../stamps.js").Stamp} stampOf
+   * @param {(result: { files: string[] }) => import("../stamps.js").Stamp} stampOf
    */
   constructor(tests, stampOf) {
     this.tests = tests;
     this.stampOf = stampOf;
     /** @type {string[]} */
     this.ownFiles = [...lab.files, ...addedFiles()];
-    /** @type {Map<string, Files>} */
-    this.tested = new Map(tests.map((test) => [test, Object.fromEntries([...this.ownFiles, ...stampOf(test).files].map((file) => [file, textOf(file)]))]));
+    /** @type {Files} */
+    this.tested = allFiles();
   }
 
-  // Return the `Baselines` of `edits.py`. A new module was empty, and another lab's file counts only if the test can run it.
+  // Return the `Baselines` of `edits.py`. A new module was empty.
   forPython() {
     const saved = loadCopies(), copies = new Map(), stepNames = new Map();
     const empty = Object.fromEntries(this.ownFiles.map((file) => [file, ""]));
     for (const test of this.tests) {
       const { step, files } = baselineOf(test, saved);
       if (!files) continue;
-      const used = Object.entries(files).filter(([file]) => file.startsWith(`${lab.lab}/`) || this.stampOf(test).files.includes(file));
-      copies.set(test, { ...empty, ...Object.fromEntries(used) });
+      copies.set(test, { ...empty, ...files });
       stepNames.set(test, step);
     }
     return { ...pack(copies), steps: Object.fromEntries(stepNames) };
@@ -83,15 +82,17 @@ export class Baselines {
   /**
    * Keep the tested files for a test whose pass has been saved, and for the steps that it finishes for the first time.
    * @param {string} test
+   * @param {string[]} used The files that it uses, which may include another lab's.
    */
-  addPass(test) {
-    const files = this.tested.get(test) ?? {}, copies = loadCopies().set(test, files), passes = loadPasses(lab.lab);
+  addPass(test, used) {
+    const copy = (/** @type {string[]} */ others) => Object.fromEntries([...this.ownFiles, ...others].map((file) => [file, this.tested[file]]));
+    const copies = loadCopies().set(test, copy(used)), passes = loadPasses(lab.lab);
     const hasPassed = (/** @type {string} */ name) => {
       const stamp = passes.get(name);
-      return isStamp(stamp) && stamp.hash === this.stampOf(name).hash;
+      return isStamp(stamp) && stamp.hash === this.stampOf(stamp).hash;
     };
     for (const { name, tests } of steps) {
-      if (tests.includes(test) && !copies.has(stepKey(name)) && runnable(scored(tests)).every(hasPassed)) copies.set(stepKey(name), files);
+      if (tests.includes(test) && !copies.has(stepKey(name)) && runnable(scored(tests)).every(hasPassed)) copies.set(stepKey(name), copy([]));
     }
     saveRecord(RECORD, pack(copies));
   }

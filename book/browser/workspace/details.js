@@ -94,8 +94,8 @@ function helpLinks(name, failure, step) {
 }
 
 function describeFailure(name, result, step) {
-  const { guarantee, optional } = lab.tests[name], { observed = "", problem } = result;
-  const { expected = guarantee, atFault, warning, faults, steps, code, functions = [], stub, stubPlace, task, traceback } = problem ?? {};
+  const { guarantee, optional } = lab.tests[name], { observed = "", problem, premature } = result, atFault = !premature && problem?.atFault;
+  const { expected = guarantee, warning, faults, steps, code, functions = [], stub, stubPlace, task, traceback } = problem ?? {};
   const help = element("span", "help", ...helpLinks(name, result, step));
   if (stub) {
     const location = stubPlace ?? observed.match(LOCATION)?.[0]; // a saved result may be older than that field
@@ -114,6 +114,7 @@ function describeFailure(name, result, step) {
   );
   return [
     breakingEdit(result),
+    premature && element("p", "", "If you have written this step, this is why it fails:"),
     task && field("Failed task", element("p", "observed", ...withLinks(task.split("\n")[0]))),
     task && frames(task.split("\n").slice(1)),
     field("Observed", element("p", "observed", ...observed.split(/(?<=\n)/).map((line) => element("span", "", ...withLinks(line))))),

@@ -65,11 +65,9 @@ function tabOf(file) {
   return opened.get(file);
 }
 
-// Go to the file's first unfinished stub or, with `names`, to the one that they mention first.
+// Go to the file's first unfinished stub or, with `names`, to the first of those.
 function goToStub(view, names) {
-  const stubs = [...view.state.doc.toString().matchAll(UNFINISHED)];
-  const named = names?.map((name) => stubs.find(([, stub]) => stub === name || stub.endsWith(`.${name}`)));
-  const stub = (named ?? stubs).find(Boolean);
+  const stub = [...view.state.doc.toString().matchAll(UNFINISHED)].find(([, name]) => names?.includes(name) ?? true);
   if (stub) moveCursor(view, stub.index);
 }
 
@@ -110,12 +108,12 @@ export function setUpFiles(run) {
   });
 }
 
-// Show the files of a step, and open the one to work on. `names` are the code spans of its text.
-export function showFilesOf(step, names) {
+// Show the files of a step, and open the one to work on at the step's first unfinished stub.
+export function showFilesOf(step) {
   const files = step.page_files.length ? step.page_files : lab.files;
   for (const [file, { tab }] of opened) tab.hidden = !files.includes(file) && stubOf(file) !== undefined;
   const view = showFile(step.files[0] ?? (files.includes(current) ? current : files[0]));
-  goToStub(view, names);
+  goToStub(view, step.stubs.filter((stub) => stub.startsWith(`${current}:`)).map((stub) => stub.split(":")[1]));
 }
 
 export function saveCursor(step) {

@@ -1,5 +1,6 @@
 // Entry point of the workspace. The part of the address after "#" names the current step.
-import { loadEditor } from "../editors.js";
+import { element } from "../dom.js";
+import { allFiles, loadEditor } from "../editors.js";
 import { progressOf } from "../passes.js";
 import { exclusively, startPython } from "../python.js";
 import { hasUnsavedFiles, loadFile, loadRecord, onChange, saveRecord } from "../storage.js";
@@ -11,7 +12,7 @@ import { byId, handout, lab, stepsAndEnding } from "./lab.js";
 import { setAddress, setUpLayout, showPane } from "./layout.js";
 import { interruptGame, isPlaying, isStub, openGame, replay, setUpPlay } from "./play.js";
 import { isUnfinished } from "./results.js";
-import { namesInStep, setUpChecklist, showStep } from "./steps.js";
+import { setUpChecklist, showStep } from "./steps.js";
 import { runTests, setUpTests, showTestsOf } from "./tests.js";
 import { chooseUploads, exportWork, importWork } from "./transfer.js";
 import { showVersions } from "./versions.js";
@@ -20,8 +21,8 @@ const LAST_STEP = `step/${lab.name}`;
 let step;
 
 const stepWithId = (id) => stepsAndEnding.find((each) => each.id === id || each.aliases.includes(id));
-const runAfterGame = (names) => interruptGame().then(() => exclusively(() => runTests(names)));
-const runStep = () => runAfterGame(step.tests);
+const runAfterGame = (action) => interruptGame().then(() => exclusively(action));
+const runStep = () => runAfterGame(() => runTests(step.tests));
 const runShortcut = () => (isPlaying() ? replay() : runStep());
 
 function open(next) {
@@ -30,7 +31,18 @@ function open(next) {
   saveRecord(LAST_STEP, step.id);
   showStep(step, runTests);
   showTestsOf(step);
-  showFilesOf(step, namesInStep());
+  showFilesOf(step);
+}
+
+// Run every test, and then open the first step that failed, unless the reader has typed or gone elsewhere meanwhile.
+async function runAllSteps() {
+  const place = () => JSON.stringify([step.id, allFiles()]), before = place();
+  const failed = await runTests(Object.keys(lab.tests));
+  const first = lab.steps.find(({ tests }) => tests.some((name) => failed.includes(name)));
+  if (!first || first === step || place() !== before || document.body.dataset.pane !== "tests") return;
+  open(first);
+  revealFunction();
+  byId("details").prepend(element("p", "arrival", "The first failure is in ", element("b", "", first.title), ", which is now open."));
 }
 
 function initialStep() {
@@ -73,7 +85,7 @@ function showSaved() {
 function setUpCommands() {
   const commands = {
     run: runStep,
-    "run-all": () => runAfterGame(Object.keys(lab.tests)),
+    "run-all": () => runAfterGame(runAllSteps),
     "show-handout": () => openDialog("Handout", [handout.cloneNode(true)]).classList.add("handout"),
     "show-versions": () => showVersions(currentOwnFile()),
     export: exportWork,
@@ -100,11 +112,11 @@ function setUpCommands() {
   }, { capture: true });
 }
 
-setUpLayout();
 // A visitor who only watches the recorded games does not download Python.
 const startPythonIfNeeded = () => (isPlaying() && isStub()) || startPython();
-startPythonIfNeeded();
-if (await loadEditor()) {
+
+async function setUp() {
+  if (!(await loadEditor(setUp))) return;
   setUpChecklist();
   setUpFiles(runShortcut);
   setUpTests();
@@ -126,3 +138,7 @@ if (await loadEditor()) {
     revealFunction();
   });
 }
+
+setUpLayout();
+startPythonIfNeeded();
+await setUp();

@@ -8,7 +8,6 @@ import shutil
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from html import escape
-from itertools import takewhile
 from pathlib import Path
 from string import Template
 
@@ -18,13 +17,13 @@ from bs4 import BeautifulSoup
 from autograder.base.catalog import LABS, SUITES, own_files
 from autograder.base.main_path import MAIN_LABS, WARM_UP_PAGE, lab_label
 from autograder.base.sanitize import script_json
-from autograder.cluster.runner.decorators import Citation, citations_of, fallback_of
+from autograder.cluster.runner.decorators import Citation, citations_of
 from autograder.grading.tests import all_tests
 from autograder.play.examples import example_path
 from autograder.play.replay import game_of, playable_labs
 from autograder.play.scripts import PLAYER
 from autograder.report.viewer import scripts
-from book.browser.pack import SITE_DIRECTORY
+from book.browser.pack import SITE_DIRECTORY, missing_files_notice
 from book.browser.workspace.handout import anchors, render_handout, render_warm_up_handout
 from book.browser.workspace.steps import Step, ending_of, mode_switch_of, steps_of
 
@@ -177,6 +176,7 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
             title=escape(workspace.title),
             book_title=escape(book_title),
             scripts=SITE_DIRECTORY,
+            missing_files_notice=missing_files_notice(),
             references="".join(
                 f'<a href="{page}" target="_blank">{title}</a>'
                 for page, title in _REFERENCES.items()
@@ -191,8 +191,6 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
 
 
 def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
-    from autograder.suites.support.own_layers.repeats import LAYERS  # it imports pytest
-
     lab = LABS[workspace.lab]
     listed = {test.name: test for test in all_tests(lab)}
     tests = {
@@ -200,11 +198,9 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
             "guarantee": listed[name].promise,
             "rules": [a for each in citations_of(listed[name].function) for a in anchors(each)],
             "optional": not listed[name].counts,
-            "layered": not listed[name].counts or fallback_of(listed[name].function) is not None,
         }
         for name in workspace.names
     }
-    earlier = takewhile(lambda name: name != lab.name, LABS)
     given = (f"{each.name}/{name}" for each in LABS.values() for name in each.provided)
     return {
         "name": workspace.name,
@@ -214,7 +210,6 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
         "suite": workspace.suite,
         "terminal": workspace.terminal,
         "files": workspace.files,
-        "layers": [file for name in earlier if name in LAYERS for file in LABS[name].files],
         "given": sorted(name for name in given if name.endswith(".py")),
         "provided": {file: (labs / file).read_text("utf-8") for file in _provided(workspace, labs)},
         "steps": msgspec.to_builtins(workspace.steps),

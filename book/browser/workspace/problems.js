@@ -19,6 +19,7 @@ import { count, lab } from "./lab.js";
  * @property {string} verdict
  * @property {unknown} code The stamp.
  * @property {string} [observed]
+ * @property {boolean} [premature] See `is_premature` in `autograder/grading/progress/stages.py`.
  * @property {Problem} [problem]
  * @property {{ diff: string[] } | null} [edit] See `describe_edit` in `edits.py`.
  * @property {string[]} [breaks]
@@ -36,20 +37,21 @@ let rows = new Map();
 const compare = (a, b) => a.map((value, index) => value - b[index]).find(Boolean) ?? 0;
 
 /** @param {Result} result */
-function titleOf({ problem, verdict }) {
+function titleOf({ problem, verdict, premature }) {
+  if (premature) return "Not finished yet";
   if (!problem) return verdict === "FAIL" ? "Earlier failures" : "Undecided";
   return problem.stub ? "Not written yet" : problem.title;
 }
 
 /**
  * Group failures as `autograder.report.summary.group_failures` does. They come from several runs, so old ones go last.
- * A test that an edit has broken goes first.
+ * A test that an edit has broken goes first, and one that needs unwritten code goes after the others.
  * @param {Result[]} failures
  */
 export function groupFailures(failures) {
   const isCurrent = stampChecker(lab);
-  const key = (/** @type {Result} */ { code, edit, problem }) =>
-    [Number(!isCurrent(code)), Number(!edit?.diff?.length), ...(problem?.preference ?? UNRECORDED), Number(!problem?.code)];
+  const key = (/** @type {Result} */ { code, edit, problem, premature }) =>
+    [Number(!isCurrent(code)), Number(!edit?.diff?.length), Number(Boolean(premature || problem?.stub)), ...(problem?.preference ?? UNRECORDED), Number(!problem?.code)];
   const sorted = [...failures].sort((a, b) => compare(key(a), key(b)));
   return [...new Set(sorted.map(titleOf))].map((title) => sorted.filter((each) => titleOf(each) === title));
 }

@@ -1,15 +1,15 @@
 // The latest result of each test. Diagrams are too large to save, so they last only as long as the page.
 import { loadPasses, savedResults, savePasses, tally } from "../passes.js";
-import { stampOf } from "../stamps.js";
+import { stampChecker, stamper } from "../stamps.js";
 import { RESULTS, saveRecord } from "../storage.js";
 import { lab, required, scored } from "./lab.js";
 
 const results = savedResults(lab.lab);
 
-// Stamp the code as it is now, and return a function that gives a test's stamp.
+// Return a function that stamps a result with the code as it is now. Python names the files that the test uses.
 export function stampTests() {
-  const own = stampOf(lab.files, lab), layered = stampOf([...lab.files, ...lab.layers], lab);
-  return (name) => (lab.tests[name].layered ? layered : own);
+  const stamp = stamper(lab);
+  return ({ files = lab.files }) => stamp(files);
 }
 
 export function saveResult({ diagram, ...test }, code, hasOneSeed) {
@@ -44,6 +44,13 @@ export function tallyOf(names, progress) {
 }
 
 export const inState = (names, progress, ...states) => names.filter((name) => states.includes(stateOf(name, progress)));
+
+// Return the failures to list as problems. One of older code may well be fixed, so it drops out once a later run
+// has a result among these tests.
+export function problemsOf(names, progress) {
+  const isCurrent = stampChecker(lab), startOf = (name) => results.get(name)?.start ?? 0, latest = Math.max(...names.map(startOf));
+  return inState(names, progress, "failed", "undecided").map((name) => results.get(name)).filter(({ name, code }) => isCurrent(code) || startOf(name) === latest);
+}
 
 // Return the tests that a browser can run, and that have not passed with any code.
 export const unsolved = (names, progress) => inState(names, progress, "failed", "undecided", "untried", "unattempted");

@@ -8,16 +8,17 @@ import { setUpDemo } from "./demos.js";
 import { primaryButton } from "./dialog.js";
 import { byId, lab, scored, stepsAndEnding } from "./lab.js";
 import { showPane } from "./layout.js";
-import { inState, tallyOf } from "./results.js";
+import { problemsOf, tallyOf } from "./results.js";
 import { clauseIn, foldedRule, otherRules } from "./rules.js";
 
 const pane = byId("step"), rows = new Map();
+let checkScores = new Map(); // the tests of each check in view, by its label
 
 // Parse HTML from the book's build. A reader's text never goes through this function.
 const parse = (html) => Object.assign(element("div"), { innerHTML: html });
 
 function showScore(label, names, progress) {
-  const passes = tallyOf(names, progress), hasFailed = inState(scored(names), progress, "failed").length > 0;
+  const passes = tallyOf(names, progress), hasFailed = problemsOf(scored(names), progress).some(({ verdict }) => verdict === "FAIL");
   label.className = `score ${passes.isComplete ? "passed" : hasFailed ? "failed" : "untried"}`;
   label.textContent = abbreviateCount(passes);
   label.title = describeCount(passes);
@@ -26,6 +27,7 @@ function showScore(label, names, progress) {
 function showScores() {
   const progress = progressOf(lab);
   for (const step of lab.steps) showScore(rows.get(step).lastChild, step.tests, progress);
+  for (const [label, names] of checkScores) showScore(label, names, progress);
   byId("progress").textContent = describeProgress(tallyOf(Object.keys(lab.tests), progress));
 }
 
@@ -42,11 +44,19 @@ export function setUpChecklist() {
   addEventListener("panechange", scrollToCurrent);
 }
 
-const scrollToCurrent = () => byId("checklist").querySelector("[aria-current=step]")?.scrollIntoView({ block: "nearest" });
+// Scroll only the checklist, because in a low window the step's text scrolls with it.
+function scrollToCurrent() {
+  const { scrollTop } = byId("step-pane");
+  byId("checklist").querySelector("[aria-current=step]")?.scrollIntoView({ block: "nearest" });
+  byId("step-pane").scrollTop = scrollTop;
+}
 
 function fillCheck(box, { part, runnable, terminal }, run) {
   const label = part ? `Check ${part}` : runnable.length === 1 ? `Run ${runnable[0]}` : "Run these tests";
-  if (runnable.length) box.append(runButton(label, () => run(runnable)));
+  if (runnable.length) {
+    box.append(runButton(label, () => run(runnable)));
+    checkScores.set(box.appendChild(element("span")), runnable);
+  }
   if (terminal.length) box.append(terminalNote(terminal));
 }
 
@@ -59,6 +69,7 @@ export const stepForRule = (id, step) => [step, ...lab.steps.slice(0, stepsAndEn
 export function showStep(step, run) {
   for (const [each, row] of rows) row.setAttribute("aria-current", each === step ? "step" : "false");
   const text = parse(step.text), hints = [...parse(step.hints).children], rules = step === lab.ending ? [] : otherRules(citedBy(step), text);
+  checkScores = new Map();
   text.querySelectorAll(".check").forEach((box, index) => fillCheck(box, step.checks[index], run));
   text.querySelectorAll(".demo").forEach(setUpDemo);
   text.querySelector(".play-offer")?.append(primaryButton("Play on my code", () => showPane("play")));
@@ -68,7 +79,7 @@ export function showStep(step, run) {
     element("h2", "", step.title), element("p", "source", "From ", chapter), text, ...titled("Hints", hints), ...titled(`${text.querySelector("[data-rule]") ? "Other rules" : "Rules"} that these tests check`, rules),
   );
   for (const block of pane.querySelectorAll("pre, table")) block.tabIndex = 0; // so that the keyboard can scroll it
-  pane.scrollTop = 0;
+  pane.scrollTop = byId("step-pane").scrollTop = 0;
   scrollToCurrent();
   showScores();
 }
@@ -92,6 +103,3 @@ export function revealRule(id, clause) {
 
 // Open the first hint only, which depends on the mode. The reader decides whether to see more.
 export const revealHint = () => reveal([...pane.querySelectorAll(".hint")].find((hint) => getComputedStyle(hint).display !== "none") ?? pane.querySelector(".approach"));
-
-// Return the names in the step's code spans, such as "server.py" and "put", in order.
-export const namesInStep = () => [...pane.querySelectorAll("code:not(details *)")].map((code) => code.textContent);

@@ -13,7 +13,7 @@ import { addedFiles, markFunctions, remainingStubs, revealFunction } from "./fil
 import { byId, count, isOptional, lab, required, runnable } from "./lab.js";
 import { showPane } from "./layout.js";
 import { describeBroken, groupFailures, markProblem, showProblems } from "./problems.js";
-import { inState, isUnfinished, resultOf, saveResult, stampTests, stateOf, tallyOf, unsolved } from "./results.js";
+import { inState, isUnfinished, problemsOf, resultOf, saveResult, stampTests, stateOf, tallyOf, unsolved } from "./results.js";
 import { keepVersion } from "./versions.js";
 
 const MARKS = { passed: "✓", old: "↻", failed: "✗", undecided: "?", untried: "○", unattempted: "–", terminal: "–", waiting: "○", running: "…" };
@@ -72,20 +72,24 @@ function update() {
   updateBanner(step, progress, waiting.size > 0, runTests);
 }
 
-// Return the tests whose failures count as broken guarantees. While stubs remain, the ending leaves out unwritten steps.
+// Return the tests whose failures count as broken guarantees. No later step's do while the first unfinished one lacks
+// some of its code. While stubs remain, the ending leaves out unwritten steps.
 function reachedTests(progress) {
+  const first = lab.steps.find((each) => isUnfinished(each, progress));
+  if (first && problemsOf(first.tests, progress).some(({ premature }) => premature)) return first.tests.filter((name) => step.tests.includes(name));
   const stubs = step === lab.ending ? remainingStubs() : [];
   if (!stubs.length) return step.tests;
-  const first = lab.steps.find((each) => isUnfinished(each, progress));
   return first?.stubs.some((stub) => !stubs.includes(stub)) ? first.tests : [];
 }
 
 // List the step's problems and tests, beginning with the clearest failure. Return the tests in that order.
+// Passes go before failures that are no longer problems.
 function sortRows() {
   const progress = progressOf(lab), list = byId("test-list"), focused = document.activeElement;
-  const failed = inState(step.tests, progress, "failed", "undecided").filter((name) => !waiting.has(name));
-  const groups = groupFailures(failed.map((name) => resultOf(name, progress)));
-  const names = [...new Set([...groups.flat().map(({ name }) => name), ...failuresFirst(step.tests, progress)])];
+  const problems = problemsOf(step.tests, progress), groups = groupFailures(problems.filter(({ name }) => !waiting.has(name)));
+  const isOutdated = !problems.length && !waiting.size && inState(step.tests, progress, "failed", "undecided").length > 0;
+  const first = isOutdated ? inState(step.tests, progress, "passed") : groups.flat().map(({ name }) => name);
+  const names = [...new Set([...first, ...failuresFirst(step.tests, progress)])];
   showProblems(groups, study);
   list.replaceChildren(...names.map((name) => element("li", "", rows.get(name))));
   list.scrollTop = 0;
@@ -108,22 +112,27 @@ export function showTestsOf(newStep) {
 }
 
 // Run tests. With `seed`, run only that seed. If they were the lab's last unsolved ones, also rerun the old passes.
+// Resolve to the tests that did not pass.
 export async function runTests(selection, seed = null) {
   showPane("tests");
   const names = runnable(selection), wasUnsolved = unsolved(required(names), progressOf(lab)).length > 0;
-  if (!names.length) return setStatus("This step's tests can only run on your computer.");
+  if (!names.length) {
+    setStatus("This step's tests can only run on your computer.");
+    return [];
+  }
   const verdicts = new Map();
   clearAdvice();
   let ok = await runBatch(names, seed, "Running the tests…", verdicts);
   const old = ok && wasUnsolved ? testsToConfirm(progressOf(lab)) : [];
   if (old.length) ok = await runBatch(old, null, "Rerunning the tests that passed with older code…", verdicts);
-  const hasPassed = [...verdicts.values()].every((verdict) => verdict === "PASS"), isWhole = verdicts.size === new Set([...names, ...old]).size;
-  if (ok) setStatus(`Finished. ${!isWhole ? "Some tests did not run" : hasPassed ? "This run passed" : "This run did not pass"}.`);
+  const failed = [...verdicts.keys()].filter((name) => verdicts.get(name) !== "PASS"), isWhole = verdicts.size === new Set([...names, ...old]).size;
+  if (ok) setStatus(`Finished. ${!isWhole ? "Some tests did not run" : failed.length ? "This run did not pass" : "This run passed"}.`);
+  return failed;
 }
 
 // Run tests, beginning with this step's and its last failures, and add to `verdicts`. Resolve to whether Python finished.
 async function runBatch(names, seed, status, verdicts) {
-  const stampOf = stampTests(), messages = [];
+  const stampOf = stampTests(), start = Date.now(), messages = [];
   for (const file of [...lab.files, ...addedFiles()]) keepVersion(file, textOf(file), "tested");
   waiting = new Set([names.filter((name) => rows.has(name)), names].flatMap((each) => failuresFirst(each, progressOf(lab))));
   const baselines = new Baselines([...waiting], stampOf);
@@ -135,8 +144,9 @@ async function runBatch(names, seed, status, verdicts) {
     waiting.delete(result.name);
     running = undefined;
     if (result.edit && hasNewerBaseline(result.name, result.edit.step)) result.edit = null; // this run has finished a nearer step
-    saveResult(result, stampOf(result.name), seed !== null);
-    if (result.verdict === "PASS" && seed === null) baselines.addPass(result.name);
+    const stamp = stampOf(result);
+    saveResult({ ...result, start }, stamp, seed !== null);
+    if (result.verdict === "PASS" && seed === null) baselines.addPass(result.name, stamp.files);
     // Show the first failure as soon as it is known, and then let the reader study it.
     const isFirstFailure = !hasFailure && result.verdict !== "PASS" && (result.attempted || isOptional(step)) && rows.has(result.name);
     hasFailure ||= isFirstFailure;

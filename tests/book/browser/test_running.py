@@ -30,7 +30,7 @@ def test_page_survives_a_failed_download_and_runaway_programs(
         session.wait_for("Python could not be loaded")
         assert page.locator(".live-output .run-picture").count() == 1
         page.context.unroute("**/worker.js")
-        session.press("Run")  # the download is retried only on request
+        session.press("Run")  # like "Try again", it repeats the download
         session.wait_for("Done.")
         output = page.locator(".live-output")
         assert output.locator(".run-live svg").count() == 1

@@ -23,7 +23,7 @@ CALL = """([name, args]) => new Promise((resolve, reject) => {
   const messages = [];
   setTimeout(() => reject(new Error(`${name} did not end`)), 300_000);
   worker.onmessage = ({ data: { kind, text } }) => {
-    if (kind === "crashed") reject(new Error(text));
+    if (kind === "crashed" || kind === "unavailable") reject(new Error(text));
     else if (kind === "ended") resolve(messages);
     else if (kind !== "loading" && kind !== "ready") messages.push([kind, text]);
   };

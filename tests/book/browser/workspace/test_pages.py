@@ -127,8 +127,16 @@ def test_panes_resize_and_the_theme_is_shared_with_the_book(tab):
 
 def test_editing_on_a_phone(tab):
     """The panes are tabs. The editor shows code that an earlier release saved."""
-    tab.resize(PHONE)
     page = tab.page
+    page.set_viewport_size({"width": 667, "height": 375})
+    tab.enter("lock.html")
+    assert '"Lock.__init__' in page.locator(".cm-activeLine").text_content()
+    assert page.locator("#step").bounding_box()["height"] > 250, "in landscape"
+    page.set_viewport_size({"width": 320, "height": 568})
+    assert page.locator("#pane-tabs").evaluate("bar => bar.scrollWidth <= bar.clientWidth")
+    tab.open("genindex.html")
+    assert page.evaluate("document.documentElement.scrollWidth") == 320
+    tab.resize(PHONE)
     tab.enter("first.html")
     assert page.locator("#step h2").is_visible()
     for name, pane in (("Step", "step"), ("Tests", "tests"), ("Code", "code")):

@@ -17,7 +17,7 @@ from tests.book.browser.workspace.test_pages import IS_IN_VIEW
 from tests.book.session import PHONE, WIDE
 from tests.book.workspace import PASSED, PROGRESS_FILE, open_workspace
 
-LOCK = "lock/lock.py"
+LOCK, MAYBE = "lock/lock.py", "test_release_is_late"
 BASELINES = "course-records/results/baselines/lock"
 # The messages of book/browser/testing.py. A test passes unless `verdicts` has an entry for it.
 SCRIPTED_WORKER = """
@@ -32,6 +32,9 @@ window.Worker = class {
     window.baselines = JSON.parse(args[0]).baselines;
     for (const name of JSON.parse(args[0]).names) {
       const result = { name, verdict: verdicts[name] ?? "PASS", attempted: true, seed: "1" };
+      result.files = JSON.parse(document.getElementById("lab").textContent).files;
+      if ("lock/util.py" in args[1]) result.files.push("lock/util.py", "mapreduce/worker.py");
+      if (name.includes("own_store")) result.files.push("kv/server.py");
       Object.assign(result, records[name]);
       this.onmessage({ data: { kind: "result", text: JSON.stringify(result) } });
     }
@@ -65,7 +68,7 @@ def scripted_tab(browser, address):
 
 @pytest.fixture
 def tab(scripted_tab):
-    """The lock lab, finished with code that imports two of the reader's other files."""
+    """The lock lab, finished with code that uses two of the reader's other files."""
     tab = scripted_tab
     tab.resize(WIDE)
     tab.enter("lock.html")
@@ -98,6 +101,47 @@ def test_only_code_that_a_test_can_run_makes_its_pass_old(tab):
         tab.page.get_by_text("26 of 26 tests passed (26 old)").wait_for()
         ticks = ".score, .mark, .live-passed, .page-progress, .live-progress, #lab-progress"
         assert tab.page.locator(ticks, has_text="✓").count() == 0
+
+
+def test_the_last_pass_reruns_the_old_optional_tests_too(tab):
+    tab.page.evaluate("verdicts.test_nested = 'FAIL'")
+    tab.run()
+    tab.editor.press("#")
+    tab.page.evaluate("verdicts = {}")
+    tab.run()
+    tab.go_to("Step 3")
+    assert tab.page.locator("#test-list button:not(.passed)").count() == 0
+
+
+def test_a_passed_check_has_a_tick_instead_of_an_old_error(tab):
+    names = tab.page.locator("#test-list code").all_text_contents()
+    tab.page.evaluate("(each) => (verdicts = each)", dict.fromkeys(names, "FAIL"))
+    tab.run()
+    tab.editor.press("#")
+    tab.page.evaluate("verdicts = {}")
+    tab.show("step")
+    tab.run("Check acquire_and_release")
+    assert tab.text("#problems") == ""
+    assert tab.text("#test-list li:first-child").split() == ["✓", "test_acquire_and_release"]
+    tab.click("Continue the step")
+    assert tab.page.locator(".check .score").all_inner_texts() == ["1/1 ✓", "1/7"]
+
+
+def test_a_run_of_all_steps_ends_at_the_first_failure(tab):
+    failures = {name: {"verdict": "FAIL", "observed": name} for name in (MAYBE, "test_pace")}
+    tab.page.evaluate("(each) => (records = each)", failures)
+    for step in ("Step 1", "Step 3"):
+        tab.go_to(step)
+        tab.run("Run all steps")
+        assert tab.text("#details").startswith("The first failure is in Step 2")
+        assert tab.text("#details .observed") == MAYBE
+    tab.go_to("Step 1")
+    tab.page.evaluate("() => { window.pause = new Promise((go) => (window.resume = go)); }")
+    tab.click("Run all steps")
+    tab.editor.press("#")
+    tab.page.evaluate("resume()")
+    tab.finish()
+    assert "#step-1" in tab.page.url, "the reader is typing"
 
 
 def test_the_clearest_problem_is_shown_with_its_own_rule(tab):

@@ -7,6 +7,7 @@ import re
 import pytest
 
 from autograder.base.catalog import LABS
+from autograder.report.progress import IF_WRITTEN
 from tests.book.browser.workspace.test_pages import IS_IN_VIEW
 from tests.book.workspace import (
     CLERK,
@@ -21,6 +22,7 @@ from tests.book.workspace import (
 )
 from tests.mutants.mutants import HERE as MUTANTS
 from tests.mutants.mutants import SOLUTIONS, apply, read
+from tests.steps.programs import first_stage
 
 MARKUP = "<img src=x onerror=alert(1)>"
 # Records in `announced` the texts that a screen reader would announce for an element.
@@ -61,7 +63,7 @@ def test_from_the_front_page_through_the_first_lab(session, browser, address, tm
     assert "passed" not in tab.text("#details"), "a failure at a stub names no changes"
     page.reload()  # keeps the step and the code
     tab.editor.wait_for()
-    assert tab.text("#progress") == "2 of 5 tests passed (2 old)"
+    assert tab.text("#progress") == "2 of 5 tests passed", "echo does not use the edited file"
     tab.click("unique_ids.py")
     assert "UniqueIds.generate" in tab.cursor_line()
     tab.select_line()
@@ -100,6 +102,7 @@ def test_lab_from_stub_to_all_tests(browser, address):
         with tab.page.expect_worker() as started:
             tab.enter("kv.html")
         _stub_fails_with_links(tab)
+        _first_stage_is_unfinished(tab)
         _forgotten_await_is_located(tab)
         _infinite_loop_is_located(tab)
         _solution_passes_and_prints(tab)
@@ -134,6 +137,14 @@ def _stub_fails_with_links(tab):
     tab.show("tests")
     page.locator("#details").get_by_role("button", name="Hint").click()
     assert page.locator("#step .hint[open] summary").all_inner_texts() == ["A question"]
+
+
+def _first_stage_is_unfinished(tab):
+    tab.edit(SERVER, first_stage("kv")[SERVER])
+    assert tab.run() == FAILED
+    assert "breaks" not in tab.text("#summary")
+    assert tab.page.locator("#problems b").all_inner_texts()[0] == "✗ Not finished yet"
+    assert tab.text("#details").startswith(IF_WRITTEN), "the script has a copy of the terminal's"
 
 
 def _forgotten_await_is_located(tab):
