@@ -110,6 +110,27 @@ def test_timers_tasks_and_files_are_recorded(record, host):
     assert shown.endswith("ledger: 2 bytes, 2 not synced\n      7")
 
 
+@HOSTS
+def test_a_node_that_blocks_shows_no_timer_or_wait_that_has_ended(record, host):
+    source = """
+    class Server(Node):
+        async def poke(self):
+            self.spawn(self.work())
+
+        async def work(self):
+            await asyncio.wait_for(asyncio.sleep(0.1), 5)
+            time.sleep(10)
+    """
+
+    async def poke_and_wait(cluster):
+        await poke(cluster)
+        await asyncio.sleep(1)
+
+    states = record(source, poke_and_wait, host).states
+    shown = "\n".join(text.describe_owner(states, "n1", len(states.steps) - 1, in_full=True))
+    assert ("timeout" in shown, "work" in shown) == (False, False), shown
+
+
 def test_a_long_line_of_a_file_is_marked_as_cut(record):
     source = """
     class Server(Node):

@@ -119,7 +119,7 @@ class StateRecorder:
             sys.settrace(self._on_call if is_wanted else None)
 
     def take(self, is_idle: bool) -> StepState:
-        """Return the changes since the last call. Timers and tasks are included if the step is over."""
+        """Return the changes since the last call, at the end of a step or when it blocks."""
         state, causes = self.state, self.causes
         state.number, state.is_traced, state.current = self._step, self._is_traced, causes.current
         state.inputs, causes.inputs = causes.inputs, []
@@ -131,7 +131,7 @@ class StateRecorder:
             self._look("", is_final=True)
             state.changes = self._tree.take()
             self._calls.fill(state)
-            if is_idle and not self._unwatched:
+            if not self._unwatched:
                 state.changes += self._section(TIMERS, self._timers())
                 state.changes += self._section(TASKS, self._tasks())
 
@@ -309,7 +309,7 @@ class StateRecorder:
         if len(tasks) > _MAX_WAITING:
             return {CUT: f"over {_MAX_WAITING} tasks, which are not listed"}
         counts: Counter[str] = Counter()
-        for task in tasks:
+        for task in tasks - {asyncio.current_task(self._loop)}:  # which blocks the node instead
             for frame in reversed(list(suspended_frames(task.get_coro()))):
                 if self._is_own.get(frame.f_code.co_filename):
                     counts[self._place(frame)] += 1
