@@ -98,15 +98,15 @@ def test_equal_calls_are_all_listed(program, tmp_path):
 @pytest.mark.parametrize("program", ["reference", "missing_key_is_empty"])
 def test_only_stored_keys_are_shown(program, tmp_path):
     moves = [("put", "c1", "y", "a", 3), WAIT, GET, WAIT]
-    assert keys(play(LAB, moves, root_of(LAB, program, tmp_path))) == {}
+    assert keys(play(LAB, moves, root_of(LAB, program, tmp_path))) == {"y": ["no value"]}
 
 
-def test_only_a_get_confirms_a_version():
+def test_only_a_get_confirms_a_key():
     def is_confirmed(*moves):
-        return rows(play(LAB, [*moves, WAIT]), "keys")["x"][1].look != "unconfirmed"
+        return {e.look != "unconfirmed" for e in rows(play(LAB, [*moves, WAIT]), "keys")["x"]}
 
-    assert not is_confirmed(PUT)
-    assert is_confirmed(PUT, WAIT, GET)
+    assert is_confirmed(PUT) == is_confirmed(PUT, WAIT, GET, WAIT, (*PUT, 7)) == {False}
+    assert is_confirmed(PUT, WAIT, GET) == {True}
 
 
 def test_older_keys_are_counted():
@@ -126,11 +126,11 @@ def stored_by(server):
 
 def find_false_keys(game, _, drawn):
     stored = stored_by(game.cluster.members["n1"].handle._node)
-    for key, (value, version) in ((key, chips) for key, chips in drawn.items() if key):
-        true_value, true_version = stored.get(key, (None, None))
-        is_wrong = version.look != "unconfirmed" and version.text != f"version {true_version}"
-        if value.text != true_value or is_wrong:
-            yield f"{key} is drawn as {texts([value, version])}, but stored as {stored.get(key)}"
+    for key, chips in drawn.items():
+        value, version = stored.get(key, (None, None))
+        is_claimed = key and any(each.look != "unconfirmed" for each in chips)
+        if is_claimed and texts(chips) != [value, f"version {version}"]:
+            yield f"{key} is drawn as {texts(chips)}, but stored as {stored.get(key)}"
     for key in stored.keys() - drawn.keys():
         if stored[key][1]:  # one design keeps an entry of version 0 for a missing key
             yield f"{key} is stored, but not drawn"
@@ -139,7 +139,7 @@ def find_false_keys(game, _, drawn):
 WRONG = [
     *("step 1", "step 2", "first_version_is_zero", "version_of_the_request"),
     *("version_bumped_on_failure", "missing_key_is_empty", "missing_key_is_created"),
-    *("later_versions_overwrite", "retry_without_maybe"),
+    *("later_versions_overwrite", "retry_without_maybe", "refused_put_is_written"),
 ]
 
 

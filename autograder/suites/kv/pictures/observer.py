@@ -11,7 +11,7 @@ from autograder.suites.support.pictures.store_traffic import RoundTrip
 
 
 class Entry(NamedTuple):
-    """A key's value and version. The reply to a put has no version, so only a get confirms one."""
+    """A key's value and version. The reply to a put has neither, so only a get confirms them."""
 
     value: str
     version: int
@@ -22,12 +22,12 @@ class Observer:
     """The known keys.
 
     Attributes:
-        entries: The entry of each key.
+        entries: The entry of each key. It is None if all puts of the key have been rejected.
         writers: The client of each put that has succeeded, by its key and the version that it replaced.
     """
 
     def __init__(self) -> None:
-        self.entries: dict[str, Entry] = {}
+        self.entries: dict[str, Entry | None] = {}
         self.writers: dict[tuple[str, int], str] = {}
 
     def on_reply(self, exchange: RoundTrip) -> None:
@@ -42,14 +42,16 @@ class Observer:
             self.entries[request.key] = Entry(reply.value, reply.version, True)
         elif reply.code == MISSING and request.type == "get":
             self.entries.pop(request.key, None)
-        elif request.type == "put" and (entry := self.entries.get(request.key)):
-            # A wrong server may count a put that it rejects.
-            self.entries[request.key] = entry._replace(is_confirmed=False)
+        elif request.type == "put":
+            # A wrong server may store or count a put that it rejects.
+            entry = self.entries.get(request.key)
+            self.entries[request.key] = entry._replace(is_confirmed=False) if entry else None
 
     def chips_of(self, key: str) -> list[Chip]:
         """Return a key's value and version, or nothing if it has none."""
         if (entry := self.entries.get(key)) is None:
-            return []
-        look = color(entry.version)
-        version = Chip(f"version {entry.version}", look if entry.is_confirmed else "unconfirmed")
-        return [Chip(format_value(entry.value), f"{look} done"), version]
+            return [Chip("no value", "unconfirmed")] if key in self.entries else []
+        value, version = format_value(entry.value), f"version {entry.version}"
+        if not entry.is_confirmed:
+            return [Chip(value, "unconfirmed"), Chip(version, "unconfirmed")]
+        return [Chip(value, f"{color(entry.version)} done"), Chip(version, color(entry.version))]

@@ -61,7 +61,7 @@ class Game(StoreGame):
         ),
     )
     LEGEND = (
-        "The keys come from the server's replies, so a version has a “?” until a get confirms it. "
+        "The keys come from the server's replies, so each has a “?” until a get confirms it. "
         "A put's “auto” version is the last one that its client has seen."
     )
     HEIGHT = 220

@@ -15,7 +15,7 @@ from autograder.suites.support.pictures.store_traffic import RoundTrip
 class Stage(StoreStage):
     """The keys of the student's server or of a scripted one."""
 
-    legend = "Keys, as the store's last replies report them. ?: no get has confirmed the version."
+    legend = "Keys, as the store's last replies report them. ?: no get has confirmed it."
 
     def __init__(self, scene: Scene, cast: Cast) -> None:
         super().__init__(scene, cast)
