@@ -35,6 +35,7 @@ class Game(ABC):
     Attributes:
         cluster: The cluster.
         options: The value of each of the lab's options.
+        addresses: The address in messages of each actor that has another name on the stage.
         in_flight: The messages that are on their way.
         narration: The changes so far, in words.
         reached: The time at which each goal was reached, by its ID.
@@ -53,6 +54,7 @@ class Game(ABC):
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.options = {option.name: option.choices[0][0] for option in self.OPTIONS}
+        self.addresses: dict[str, str] = {}
         self.in_flight = InFlight(cluster)
         self.narration: list[Line] = []
         self.reached: dict[str, int] = {}
@@ -95,20 +97,20 @@ class Game(ABC):
 
     async def drop_message(self, src: str, dest: str, type: str, skip: int = 0) -> None:
         """Lose the oldest message of a type that is on its way between two nodes, after `skip` others."""
-        if message := self.in_flight.find(src, dest, type, skip):
+        if message := self._find(src, dest, type, skip):
             self.in_flight.drop(message)
             self._narrate_drop(message)
 
     async def hold_message(self, src: str, dest: str, type: str, skip: int = 0) -> None:
         """Stop such a message until it is released."""
-        message = self.in_flight.find(src, dest, type, skip)
+        message = self._find(src, dest, type, skip)
         if message and not self.in_flight.is_held(message):
             self.in_flight.hold(message)
             self._say(f"{self._name_of(message)} is held")
 
     async def release_message(self, src: str, dest: str, type: str, skip: int = 0) -> None:
         """Let such a message travel on, if it is held."""
-        message = self.in_flight.find(src, dest, type, skip)
+        message = self._find(src, dest, type, skip)
         if message and self.in_flight.is_held(message):
             self.in_flight.release(message)
             self._say(f"{self._name_of(message)} is released")
@@ -155,8 +157,13 @@ class Game(ABC):
             self._say(f"{self._name_of(message)} is dropped", "bad")
         self._last_drops = self.narration[-1], number + 1
 
+    def _find(self, src: str, dest: str, type: str, skip: int) -> Message | None:
+        """Find a move's message. Its ends may be names on the stage or addresses."""
+        src, dest = (self.addresses.get(each, each) for each in (src, dest))
+        return self.in_flight.find(src, dest, type, skip)
+
     def _name_of(self, message: Message) -> str:
-        names = {each.address: each.id for each in self.picture() if isinstance(each, Actor)}
+        names = {address: name for name, address in self.addresses.items()}
         src, dest = (names.get(each, each) for each in (message.src, message.dest))
         return f"The {'message' if message.in_reply_to is None else 'reply'} from {src} to {dest}"
 

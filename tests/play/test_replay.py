@@ -66,6 +66,19 @@ def test_cutting_a_game_short_changes_nothing_before_the_cut(lab):
         assert cut.narration == [line for line in whole.narration if line.time <= cut.end]
 
 
+@pytest.mark.parametrize("lab", playable_labs())
+def test_move_names_a_message_by_the_nodes_on_the_stage(lab):
+    moves = [*game_of(lab).EXAMPLE]
+    whole = play(lab, moves)
+    names = {each.address or id: id for id, each in actors(whole).items()}
+    flight = next(e for e in whole.flights if e.sent > whole.begin and e.src in names)
+    made = [mark for mark in whole.marks if mark.end <= flight.sent + 2_000]
+    rest = (flight.sent + 2_000 - (made[-1].end if made else whole.begin)) / 1e6
+    hold = "hold_message", names[flight.src], names[flight.dest], flight.type
+    held = play(lab, [*moves[: len(made)], ("wait", rest), hold])
+    assert said(held)[-1].endswith(f"from {hold[1]} to {hold[2]} is held")
+
+
 def test_dropped_message_never_arrives():
     recording = play("kv", [PUT, ("drop_message", *REQUEST), ("wait", 0.02)])
     assert fates(recording) == [("put", "lost")]

@@ -32,12 +32,12 @@ export const countMoves = (moves) => moves.filter(isAction).length;
 export const withoutLastMove = (moves) => moves.slice(0, Math.max(0, moves.findLastIndex(isAction)));
 
 /**
- * Return the move that drops, holds or releases a message. It names the route and the type, which survive an edit of the code.
+ * Return the move that drops, holds or releases a message. It names the type and the ends on the stage, which survive an edit of the code.
  * @type {(verb: string, flight: Flight, reel: Reel, time: number) => Move}
  */
 export function messageMove(verb, { number, src, dest, type }, reel, time) {
   const older = reel.flightsAt(time, 0).filter((each) => (
     each.number < number && each.src === src && each.dest === dest && each.type === type && isUnderway(each, time)
   ));
-  return [`${verb}_message`, src, dest, type, ...(older.length ? [older.length] : [])];
+  return [`${verb}_message`, reel.nameOf(src), reel.nameOf(dest), type, ...(older.length ? [older.length] : [])];
 }

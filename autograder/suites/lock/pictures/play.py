@@ -61,7 +61,8 @@ class Game(game.Game):
 
     async def _set_up(self) -> None:
         self._store, self._sections = await start_resending(self.cluster, 3)
-        clients = {each.member.id: each.id for each in self._sections.clients}
+        self.addresses = {each.id: each.member.id for each in self._sections.clients}
+        clients = {address: id for id, address in self.addresses.items()}
         self._observer = observer = Observer(self._say)
         self._traffic = StoreTraffic(
             self._say, "The store", lambda m: clients.get(m.src), self.in_flight.dropped
@@ -214,7 +215,7 @@ class Game(game.Game):
             Button("Lose reply", "lose_reply", is_up and not self._will_lose_reply(client)),
             Button("Crash", "crash", is_up),
         )
-        place, address = _CLIENTS[client.id], client.member.id
+        place, address = _CLIENTS[client.id], self.addresses[client.id]
         return Actor(client.id, status, place, (), buttons, f"client {look}", address=address)
 
     def _will_lose_reply(self, client: Client) -> bool:

@@ -74,6 +74,8 @@ class Game(StoreGame):
         self._store = await deploy(self.cluster, _GROUPS)
         self.cluster.trace.watchers.append(self._on_event)
         self._mover = await self._store.start_controller()
+        self.addresses = {group: self._store.groups[group].names[0] for group in _GROUPS}
+        self.addresses |= {_MOVER: self._mover.id, "store": self._store.config_store.store.id}
         await self._store.change(self._mover, "join", "A")
         self._add_clerks(await self._store.clients(2))
         self.update()
@@ -192,14 +194,14 @@ class Game(StoreGame):
         if self._is_member(group):
             status, look = "member", grid.color_of(group)
             button = Button("Leave", "leave", is_ready and self._may_leave(group))
-        [address] = self._store.groups[group].names
+        address = self.addresses[group]
         return Actor(group, status, _PLACES[group], (), [button], look, "group", address)
 
     def _store_actor(self) -> Actor:
         status = "no configuration"
         if config := self._config:
             status = f"config {config.number}{', in progress' if config.before else ''}"
-        return Actor("store", status, _PLACES["store"], address=self._store.config_store.store.id)
+        return Actor("store", status, _PLACES["store"], address=self.addresses["store"])
 
     def describe(self, message: Message) -> Label | None:
         if message.number in self._prologue:

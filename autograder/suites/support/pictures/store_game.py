@@ -24,6 +24,7 @@ class StoreGame(Game):
 
     def _add_clerks(self, clerks: Iterable[Clerk]) -> None:
         self._clerks = {clerk.id: clerk for clerk in clerks}
+        self.addresses |= {id: clerk.address for id, clerk in self._clerks.items()}
         self._versions: dict[tuple[str, str], int] = defaultdict(int)
         self._latest: dict[str, int] = {}  # by client, the index of its last call in the history
         self._indexed = self._puts = 0
@@ -89,7 +90,7 @@ class StoreGame(Game):
         status, chips = (
             (str(call), [_result(call)]) if call else ("client", [Chip("no call yet", "more")])
         )
-        address = self._clerks[client].address
+        address = self.addresses[client]
         return Actor(client, status, place, chips, (get, put, *buttons), "client", address=address)
 
 

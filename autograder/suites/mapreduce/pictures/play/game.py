@@ -81,6 +81,7 @@ class Game(game.Game):
         self._drawn: object = None  # the value of `_version` at that picture
         self._stalled: list[Attempt] = []
         await job.start(0)
+        self.addresses["coord"] = job.coordinator.id
         self.cluster.trace.watchers.append(self._on_event)
         await self._start_worker()
         await self._start_worker()
