@@ -21,7 +21,7 @@ from autograder.cluster.runner.runs import Runner
 from autograder.cluster.runner.settings import Settings
 from autograder.play.details import details_of, state_log_for
 from autograder.play.failure import stop_of
-from autograder.play.game import LATENCY, TIME_MOVES, Game
+from autograder.play.game import LATENCY, Game
 from autograder.play.moves import valid_moves, valid_options
 from autograder.play.run import Run
 from autograder.play.saved_test import source_of_test
@@ -99,8 +99,7 @@ def record(question: Question, root: Path) -> Recording:
     recording = run.recording
     limit = f"{MAX_EVENTS:,} events" if outcome.events > MAX_EVENTS else run.limit
     if outcome.verdict is not Verdict.PASS and outcome.events <= MAX_EVENTS:
-        moves = sum(name not in TIME_MOVES for name, *_ in recording.moves)
-        recording.stop = stop_of(outcome, run.made, moves)
+        recording.stop = stop_of(outcome, recording, run.made)
     elif limit:
         recording.stop = Stop("limit", f"The game has reached its limit of {limit}.")
     return recording

@@ -214,8 +214,15 @@ def test_edit_replays_the_moves_after_the_failure_too(tmp_path):
 )
 def test_error_at_the_start_is_reported(statement, shown, tmp_path):
     stop = play("kv", [], edited_kv(tmp_path, statement)).stop
-    assert stop.headline == "Stopped before the first move: the program failed."
+    assert stop.headline == "Stopped at the start: the program failed."
     assert shown in stop.report
+
+
+def test_later_error_without_a_move_is_reported_with_its_time(tmp_path):
+    root = mutant_root("raft/no_restriction", tmp_path)
+    raft = root / "raft/raft.py"
+    raft.write_text(f"{raft.read_text('utf-8')}\nRaft._become_leader = None\n", "utf-8")
+    assert re.fullmatch(r"Stopped at 0\.[1-9]\d\d s: .*", play("raft", [WAIT], root).stop.headline)
 
 
 @pytest.mark.slow
