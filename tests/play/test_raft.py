@@ -44,6 +44,23 @@ def log_of(recording, server):
     return [f"{e.column} {e.note} {e.text}" for e in rows(recording, "log")[server]]
 
 
+def test_no_op_is_dashed_until_it_is_committed():
+    recording = play("raft", [WAIT])
+    [won] = (each.time for each in recording.narration if "wins" in each.text)
+    assert "open" in rows(recording, "log", won + 1_000)["n3"][0].look
+    assert ["open" in chips[0].look for chips in rows(recording, "log").values()] == [False] * 3
+
+
+def test_message_that_outruns_an_isolation_is_explained():
+    route, submit = ("n3", "n1", "append_entries"), ("submit", "n3", "a")
+    moves = [WAIT, submit, ("hold_message", *route), ("isolate", "n1"), ("release_message", *route)]
+    assert said(play("raft", moves))[-3:] == [
+        "That does not stop the messages that are already on their way",
+        "The message from n3 to n1 is released",
+        "It was sent before n1 was cut off, so it still gets through",
+    ]
+
+
 def unconfirmed(recording, server):
     return [e.text for e in rows(recording, "log")[server] if "unconfirmed" in e.look]
 

@@ -114,12 +114,26 @@ def test_entry_that_reached_a_majority_in_its_own_term_is_no_figure_8(tmp_path):
     assert "figure-8" not in reached(recording)
 
 
+def test_report_on_a_leader_without_an_applied_command_quotes_its_voter(tmp_path):
+    raft = mutant_root("raft/no_restriction", tmp_path) / "raft/raft.py"
+    raft.write_text(raft.read_text("utf-8").replace("self.submit(None)", "pass"), "utf-8")
+    moves = [WAIT, ("isolate", "n1"), ("submit", "n3", "a"), WAIT, ("crash", "n3"), ("heal", "n1")]
+    report = play("raft", [*moves, ("time_out", "n1"), WAIT], raft.parents[1]).stop.report
+    assert ("n1 won term" in report, "n2 ran " in report, "n1 ran " in report) == (
+        True,
+        True,
+        False,
+    )
+
+
 @pytest.mark.slow
 def test_figure_8_exposes_a_leader_that_counts_old_terms(tmp_path):
     root = mutant_root("raft/old_terms_are_counted", tmp_path)
     recording = show("figure-8", root)
     assert recording.stop.headline.endswith("a safety rule is broken.")
     assert "figure-8" not in reached(recording)
+    assert "n4 ran _advance_commit_index" in recording.stop.report
+    assert "n5 ran" not in recording.stop.report, "the winner is innocent"
     outcome = run_saved_test(recording.moves, root, "process", servers=5)
     assert outcome.failure.expected == req.COMMITS_OWN_TERM.expected
     assert run_saved_test(recording.moves, SOLUTIONS, servers=5).verdict is Verdict.PASS

@@ -14,7 +14,7 @@ from autograder.suites.raft.harness.wire import (
     Vote,
 )
 from autograder.suites.raft.pictures.diagram.labels import describe_rpc
-from autograder.suites.raft.pictures.logs import UNSEEN, Copy, Log
+from autograder.suites.raft.pictures.logs import UNSEEN, Log
 
 _MAX_COMMAND = 10  # characters
 _MAX_ENTRIES_LABEL = 14  # characters; a longer list of commands is only counted
@@ -43,7 +43,7 @@ def chips_of(log: Log) -> Iterator[Chip]:
         yield snapshot_chip(log)
     for index in sorted(log.copies):
         if log.snapshot < index <= _MAX_INDEX:
-            yield entry_chip(log.copies[index], is_applied=index <= log.applied)
+            yield entry_chip(log, index)
 
 
 def snapshot_chip(log: Log) -> Chip:
@@ -54,13 +54,15 @@ def snapshot_chip(log: Log) -> Chip:
     return Chip("snapshot", look, column=1, span=log.snapshot, title=title)
 
 
-def entry_chip(copy: Copy, *, is_applied: bool) -> Chip:
-    """Return the chip of an entry."""
-    index, term, command = copy.entry
+def entry_chip(log: Log, index: int) -> Chip:
+    """Return the chip of an entry. No state machine reports a no-op, so the commit index decides for it."""
+    copy, is_applied = log.copies[index], index <= log.applied
+    _, term, command = copy.entry
     if not copy.is_confirmed:
         look, state = "unconfirmed", _UNCONFIRMED
     elif command is None:
-        look, state = "", "it has no command to apply"
+        is_committed = is_applied or index <= log.committed
+        look, state = ("", "committed") if is_committed else ("open", "not committed yet")
     else:
         look, state = ("done", "applied") if is_applied else ("open", "not applied yet")
     name = name_of(command)

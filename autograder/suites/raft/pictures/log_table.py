@@ -64,7 +64,7 @@ def _chips(log: Log, first: int, marked: list[int]) -> Iterator[Chip]:
     for index in range(max(first, log.snapshot + 1), shown + 1):
         if copy := log.copies.get(index):
             is_applied = index <= log.applied
-            chip, command = entry_chip(copy, is_applied=is_applied), copy.entry.command
+            chip, command = entry_chip(log, index), copy.entry.command
             text = chip.text if command is None else name_of(command, _MAX_COMMAND)
             if index in marked:
                 text = f"{text}✓" if is_applied else text

@@ -208,6 +208,11 @@ class Log:
         self.applied = index
         self.version += 1
 
+    def note_committed(self, index: int) -> None:
+        """Note a commit index that the server has sent or accepted."""
+        self.version += index != self.committed
+        self.committed = index
+
     def note_snapshot(self, index: int, *, is_confirmed: bool = True) -> None:
         """Note a snapshot that replaces the entries up to `index`."""
         self.snapshot, self.is_snapshot_confirmed = index, is_confirmed

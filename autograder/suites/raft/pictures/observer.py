@@ -214,7 +214,7 @@ class Observer:
                 log.note_uncompacted(request.prev_log_index + 1)
             self._confirm_previous(id, request, "sent")
             log.store(entries_of(request), is_durable=True)
-            log.committed = request.leader_commit
+            log.note_committed(request.leader_commit)
         elif isinstance(request, InstallSnapshot):
             log.install(request.last)
 
@@ -243,7 +243,7 @@ class Observer:
         if isinstance(request, AppendEntries):
             self._confirm_previous(id, request, "sent")
             log.store(entries_of(request), is_durable=True)
-            log.committed = max(log.committed, request.leader_commit)
+            log.note_committed(max(log.committed, request.leader_commit))
             if request.entries:
                 log.note_uncompacted(request.prev_log_index + 1)
         elif request.last_included_index >= log.snapshot:
@@ -290,7 +290,7 @@ class Observer:
         self._confirm_previous(id, request, "accepted")
         new = [each for each in entries if not log.has_stored(each.place)]
         self._overwrite(id, log.store(entries, is_durable=True), request.term)
-        log.committed = max(log.committed, min(request.leader_commit, request.last[0]))
+        log.note_committed(max(log.committed, min(request.leader_commit, request.last[0])))
         if new:
             self._report(facts.Stored(id, new, request.term))
 

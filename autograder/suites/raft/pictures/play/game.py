@@ -46,8 +46,8 @@ class Game(GroupGame):
         ("submit", "n1", "b"), ("wait", 0.2), ("restart", "n3"), ("wait", 0.15),
     )  # fmt: skip
     LEGEND = (
-        "An entry shows its term and command. ∅: a no-op. Dashed: not applied. "
-        "?: unconfirmed since a crash."
+        "Entries show term and command. ∅: no-op. Dashed: not applied, or for ∅ not committed. "
+        "?: unconfirmed."
     )
     PACE = Pace(idle=0.3, routine=0.22)
 
@@ -65,7 +65,7 @@ class Game(GroupGame):
         self._referee = Referee(self.observer, self.in_flight, self._reach, narrator.remark)
         self.observer.listeners += [
             narrator.note,
-            AppliedCommands(self.observer, engine.fail).note,
+            AppliedCommands(self.observer, cluster.trace.events, engine.fail).note,
             self._referee.note,
         ]
         cluster.trace.watchers.append(self.observer.read)
@@ -122,11 +122,20 @@ class Game(GroupGame):
         """Cut a server off from the other servers."""
         self._referee.note_isolation(server)
         await super().isolate(server)
+        if any(server in (each.src, each.dest) for each in self.in_flight.messages()):
+            self._say("That does not stop the messages that are already on their way")
 
     async def heal(self, server: str) -> None:
         """Reconnect an isolated server."""
         self._referee.note_healing(server)
         await super().heal(server)
+
+    async def release_message(self, src: str, dest: str, type: str, skip: int = 0) -> None:
+        """Let such a message travel on, if it is held. A later isolation does not stop it."""
+        said = len(self.narration)
+        await super().release_message(src, dest, type, skip)
+        if len(self.narration) > said and (cut := sorted({src, dest} & self.isolated)):
+            self._say(f"It was sent before {cut[0]} was cut off, so it still gets through")
 
     def _isolation(self, server: str) -> AbstractContextManager[object]:
         return self.cluster.network.isolate(server)

@@ -9,7 +9,7 @@ earlier term can still overwrite its copy. So each check needs more than a delet
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from autograder.base.wording import short
@@ -18,6 +18,7 @@ from autograder.suites.raft.harness import wire
 from autograder.suites.raft.pictures import facts
 from autograder.suites.raft.pictures.logs import LogEntry, Place
 from autograder.suites.raft.pictures.observer import Observer
+from autograder.testkit import Event
 
 
 class _Commit(NamedTuple):
@@ -28,12 +29,14 @@ class _Commit(NamedTuple):
         server: The first server that applied it.
         term: The latest term that had a leader then. The entry was committed in it, or earlier.
         is_early: Whether that server was a later term's leader, with no own entry on a majority.
+        event: That server's report that it has applied the entry.
     """
 
     entry: LogEntry
     server: str
     term: int
     is_early: bool
+    event: Event
 
     def __str__(self) -> str:
         entry = wire.describe_entry(self.entry.place)
@@ -41,10 +44,16 @@ class _Commit(NamedTuple):
 
 
 class AppliedCommands:
-    """A listener that calls `fail` when the group loses an applied command."""
+    """A listener that calls `fail` when the group loses an applied command.
 
-    def __init__(self, observer: Observer, fail: Callable[[Exception], None]) -> None:
-        self._observer, self._fail = observer, fail
+    `events` is the growing trace, whose last event is the source of each fact.
+    """
+
+    def __init__(
+        self, observer: Observer, events: Sequence[Event], fail: Callable[[Exception], None]
+    ) -> None:
+        self._observer, self._events, self._fail = observer, events, fail
+        self._votes: dict[tuple[str, int], dict[str, Event]] = {}  # by candidate and term
         self._commits: dict[Place, _Commit] = {}
         self._applied_by: set[tuple[str, Place]] = set()
 
@@ -53,6 +62,8 @@ class AppliedCommands:
         match fact:
             case facts.Applied(server, entry) if entry.command is not None:
                 self._note_applied(server, entry)
+            case facts.Voted(server, candidate, term):
+                self._votes.setdefault((candidate, term), {})[server] = self._events[-1]
             case facts.Lost():
                 self._check_loss(fact)
             case facts.Overwritten():
@@ -65,7 +76,8 @@ class AppliedCommands:
         if entry.place not in self._commits and (won := self._observer.latest_win):
             is_inherited = server == won.server and entry.term < won.term
             is_early = is_inherited and not self._observer.has_spread(server, won.term)
-            self._commits[entry.place] = _Commit(entry, server, won.term, is_early)
+            event = self._events[-1]
+            self._commits[entry.place] = _Commit(entry, server, won.term, is_early, event)
 
     def _check_loss(self, loss: facts.Lost) -> None:
         for copy in loss.copies:
@@ -104,9 +116,12 @@ class AppliedCommands:
         for commit in self._commits.values():
             if won.term < commit.term or not self._lacks(won.server, commit.entry.place):
                 continue
+            # The winner has done nothing wrong. A voter that had the entry has, or the earlier leader.
+            votes = self._votes.get((won.server, won.term), {})
+            rejected = [votes[e] for e in self._observer.holders(commit.entry.place) if e in votes]
             unmet, cause = req.LEADER_HAS_COMMITTED, ""
             if commit.is_early:
-                unmet = req.COMMITS_OWN_TERM
+                unmet, rejected = req.COMMITS_OWN_TERM, [commit.event]
                 cause = (
                     f"\n{commit.server} applied it as the leader of term {commit.term}, when no "
                     "majority had an entry of that term."
@@ -117,6 +132,7 @@ class AppliedCommands:
                     f"{commit}; expected every later leader to have it{cause}",
                     involved=[won.server, commit.server],
                     details={"index": commit.entry.number, "led": won.term},
+                    rejected=rejected,
                 )
             )
 
