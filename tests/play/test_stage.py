@@ -412,7 +412,10 @@ def test_show_me_reaches_its_challenge(stage, address):
     stage.type("End")
     assert "✓ Figure 8" in stage.text("goal")
     stage.press("Split vote", "Show me")
-    stage.press("Undo")
+    assert "✓ Figure 8" in stage.open(address).text("goal"), "also after a reload"
+    stage.press("Reset")
+    assert "✓" not in stage.text("goal")
+    stage.press("+1 s", "Crash n1", "Split vote", "Show me", "Undo")
     assert stage.moves == [["crash", "n1"]]
 
 

@@ -3,12 +3,14 @@
 import { make, makeButton, setAttributes, setChildren, setText } from "../../report/viewer/scripts/html.js";
 
 export class Goals {
-  /** @param {{show: (id: string) => void, setUp: (options: Options) => void, redraw: () => void}} actions */
+  /** @param {{show: (id: string) => void, setUp: (options: Options) => void, onChoose: (id: string) => void}} actions */
   constructor(actions) {
     this.actions = actions;
     this.chosen = "";
     /** @type {Goal | undefined} */
     this.goal = undefined;
+    /** @type {string[]} The goals that have a tick. */
+    this.reached = [];
     /** @type {Map<string, HTMLElement>} */
     this.titles = new Map();
     this.list = make("div", "play-bar");
@@ -36,17 +38,19 @@ export class Goals {
   choose(id) {
     this.chosen = id;
     this.showHint(false);
-    this.actions.redraw();
+    this.actions.onChoose(id);
   }
 
   /**
    * Draw the goals. Beside a recording of our solution, they are the challenges, and choosing one shows it.
-   * @type {(recording: Recording, time: number, isLive: boolean) => void}
+   * Those that were reached `earlier` keep their ticks.
+   * @type {(recording: Recording, time: number, isLive: boolean, earlier?: string[]) => void}
    */
-  draw(recording, time, isLive) {
+  draw(recording, time, isLive, earlier = []) {
     const goals = recording.goals.filter((goal) => isLive || goal.can_show);
     /** @type {(goal: Goal) => boolean} */
-    const isReached = (goal) => goal.reached !== null && goal.reached <= time;
+    const isReached = (goal) => (goal.reached !== null && goal.reached <= time) || (isLive && earlier.includes(goal.id));
+    this.reached = goals.filter(isReached).map(({ id }) => id);
     const suggested = isLive ? goals.find((each) => !isReached(each)) ?? goals.at(-1) : undefined;
     const goal = (this.goal = goals.find((each) => each.id === this.chosen) ?? suggested);
     setChildren(this.list, goals.map((each) => {

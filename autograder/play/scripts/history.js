@@ -11,7 +11,8 @@ export const newGame = (seed = 1, options = {}) => ({ seed, options, moves: [], 
  * @type {(value: any) => value is Game}
  */
 export const isGame = (value) => Number.isSafeInteger(value?.seed) && value.options?.constructor === Object
-  && Array.isArray(value.moves) && value.moves.every(Array.isArray) && [value.time, value.horizon].every(Number.isFinite);
+  && Array.isArray(value.moves) && value.moves.every(Array.isArray) && [value.time, value.horizon].every(Number.isFinite)
+  && Array.isArray(value.reached ?? []);
 
 /**
  * Return the moves that lead exactly to a moment: those that had begun by then, and a wait for the remaining time.

@@ -53,7 +53,14 @@ export class Player {
     this.remark = new Notice(); // about the current moment
     this.label = make("div", "play-label");
     this.toolbar = new Toolbar({ restart: (changes) => this.restart(changes), save: () => this.deliver("test"), share: () => this.deliver("page") });
-    this.goals = new Goals({ show: (id) => this.demonstrate(id), setUp: (options) => this.restart({ options }), redraw: () => this.screen.draw() });
+    this.goals = new Goals({
+      show: (id) => this.demonstrate(id),
+      setUp: (options) => this.restart({ options }),
+      onChoose: (id) => {
+        host.onChoose?.(id);
+        this.screen.draw();
+      },
+    });
     /** @type {Screen} */
     this.screen = new Screen({
       extend: (time) => this.extend(time),
@@ -138,11 +145,12 @@ export class Player {
     if (this.recording) this.change({ ...this.game, moves: movesUntil(this.recording, time), horizon: time }, `Removed ${this.laterMoves()}.`);
   }
 
-  /** @param {{seed?: number, options?: Options}} changes */
-  restart({ seed = this.game.seed, options = {} }) {
+  /** @param {{seed?: number, options?: Options}} [changes] Without any, this is a Reset, which also clears the ticks. */
+  restart(changes) {
     this.rest();
-    const hasBegun = this.game.moves.length || this.game.horizon > (this.recording?.begin ?? 0);
-    this.change(newGame(seed, { ...this.game.options, ...options }), hasBegun ? "The game was reset." : "");
+    const { game } = this, hasBegun = game.moves.length || game.horizon > (this.recording?.begin ?? 0);
+    const reached = changes ? this.goals.reached : [];
+    this.change({ ...newGame(changes?.seed ?? game.seed, { ...game.options, ...changes?.options }), reached }, hasBegun ? "The game was reset." : "");
   }
 
   /** @param {string} goal */
@@ -150,8 +158,9 @@ export class Player {
     this.rest();
     this.goals.choose(goal);
     const hasOwnMoves = countMoves(this.game.moves) && JSON.stringify(this.game.moves) !== this.demonstrated;
+    const reached = this.goals.reached.filter((id) => id !== goal);
     if (!this.screen.isLive) this.showExample("");
-    else this.change(this.game, hasOwnMoves ? "Show me replaces your moves." : "", { goal, ifRefused: this.snapshot() });
+    else this.change({ ...this.game, reached }, hasOwnMoves ? "Show me replaces your moves." : "", { goal, ifRefused: this.snapshot() });
   }
 
   /** @returns {Snapshot | undefined} */
@@ -236,7 +245,7 @@ export class Player {
     }
     const lastMove = marks.findLast((mark) => mark.text)?.end ?? begin, isDemonstration = goal && !notice;
     const time = isDemonstration ? begin : showsLastMove ? Math.max(lastMove, game.time) : game.time;
-    this.game = { seed, options, moves, time, horizon: isDemonstration ? end : Math.max(game.horizon, time, lastMove) };
+    this.game = { ...game, seed, options, moves, time, horizon: isDemonstration ? end : Math.max(game.horizon, time, lastMove) };
     this.show(recording);
     if (notice) this.problem.show(notice);
     if (isDemonstration) this.demonstrated = JSON.stringify(moves);
@@ -319,7 +328,7 @@ export class Player {
     const { reel, time, horizon } = this.playhead, { recording } = this;
     this.toolbar.element.hidden = Boolean(reel) && !this.screen.isLive;
     this.actionBar.draw();
-    if (reel) this.goals.draw(reel.recording, time, this.screen.isLive);
+    if (reel) this.goals.draw(reel.recording, time, this.screen.isLive, this.game.reached);
     if (this.receipt.key && this.receipt.key !== `at ${time}`) this.receipt.show("");
     if (!recording) return;
     // A failure can end the recording early, and then the game still has the horizon that a fix returns to.

@@ -3,7 +3,7 @@
 import { make, makeButton, setAttributes, setChildren } from "../../report/viewer/scripts/html.js";
 
 export class Toolbar {
-  /** @param {{restart: (changes: {seed?: number, options?: Options}) => void, save: () => void, share: () => void}} actions */
+  /** @param {{restart: (changes?: {seed?: number, options?: Options}) => void, save: () => void, share: () => void}} actions */
   constructor({ restart, save, share }) {
     this.restart = restart;
     this.menus = make("span", "play-options");
@@ -13,7 +13,7 @@ export class Toolbar {
     this.drawnSeed = NaN;
     this.seed.onchange = () => this.seed.reportValidity() && restart({ seed: this.seed.valueAsNumber });
     const seed = setAttributes(make("label", "play-seed", "Seed", this.seed), { title: "Another seed gives other timeouts and delays." });
-    const buttons = [makeButton("Reset", () => restart({})), makeButton("Save as a test", save), makeButton("Share this game", share)];
+    const buttons = [makeButton("Reset", () => restart()), makeButton("Save as a test", save), makeButton("Share this game", share)];
     this.element = make("div", "play-bar play-toolbar", this.menus, seed, ...buttons);
   }
 

@@ -63,6 +63,7 @@ function createHost() {
     example: fetchRecording,
     howToStart: `To play on your own code, work up to “${first.title}”.`,
     addLinks,
+    onChoose: (goal) => setAddress({ play: goal }),
     openLine: (path, line) => resolveFile(path) && goToLine(resolveFile(path), line),
   };
 }

@@ -78,6 +78,7 @@
  * @property {Move[]} moves
  * @property {number} time The moment on the stage.
  * @property {number} horizon The latest moment that the player has seen, where the timeline ends.
+ * @property {string[]} [reached] The goals that were reached with earlier moves, since the last Reset.
  */
 /**
  * @typedef {{lab: string, seed: number, options: Options, moves: Move[], until: number,
@@ -95,6 +96,7 @@
  * @property {(goal: string) => Promise<Recording | undefined>} example Resolve to a recording of our solution. "" is no goal.
  * @property {string} [howToStart] The steps that the game needs, in a sentence for a student who sees that recording.
  * @property {(element: HTMLElement) => void} [addLinks] Turn the locations in a failure's report into links.
+ * @property {(goal: string) => void} [onChoose] Note the goal that is now chosen.
  * @property {OpenLine} [openLine]
  */
 

@@ -309,8 +309,9 @@ def test_address_and_links_in_a_step_open_a_challenge(visitor):
     visitor.enter("raft.html?play=figure-8")
     visitor.see(".play-goal[aria-pressed=true]", "Figure 8")
     assert visitor.page.locator(".play-disc").count() == 5
+    visitor.move("Snapshot")
     visitor.page.reload()
-    visitor.see(".play-goal[aria-pressed=true]", "Figure 8")
+    visitor.see(".play-goal[aria-pressed=true]", "Snapshot")
     visitor.show("step")
     link = '<a href="workspace-raft.html?play=split-vote" target="_blank">Split it</a>'
     visitor.page.locator("#step").evaluate("(step, link) => (step.innerHTML = link)", link)
