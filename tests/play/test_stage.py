@@ -315,6 +315,8 @@ def test_selected_node_shows_its_fields_at_any_moment(stage, address):
     assert stage.questions == asked
     stage.press("Fields")
     assert stage.text("fields") == ""
+    stage.open(address, "kv").select("c1").press("Fields")
+    stage.page.locator(".play-fields").get_by_text("_server").wait_for()  # and not its process's
 
 
 def test_moves_ask_for_no_details(stage, address):

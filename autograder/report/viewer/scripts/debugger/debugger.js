@@ -2,7 +2,7 @@
 /** @import { Code, DebuggerHost, Message, Moment, Navigation, SourceFile, Visit } from "./types.js" */
 import { formatTime, make, makeButton, setAttributes, setEnabled } from "../html.js";
 import { Execution, Role, StepKind } from "./execution.js";
-import { Fields } from "./fields.js";
+import { Fields, firstOwnerIn } from "./fields.js";
 import { Source } from "./source.js";
 import { Trail } from "./trail.js";
 import { makeLink, shorten } from "./values.js";
@@ -189,9 +189,10 @@ export class Debugger {
   }
 
   /** @type {(visit: Visit, owner?: string, fieldsAt?: Visit) => void} */
-  show(visit, owner = visit.call?.owner ?? visit.step.node, fieldsAt = visit) {
+  show(visit, chosen, fieldsAt = visit) {
     const { execution } = this;
     if (!execution) return;
+    const owner = chosen ?? firstOwnerIn(execution, visit.call?.owner ?? visit.step.node);
     const hadFocus = this.element.contains(document.activeElement), key = `${owner} ${fieldsAt.index}`;
     if (visit !== this.visit || key !== this.drawnFields) this.fieldsPanel.draw(execution, this.navigation, owner, fieldsAt);
     this.drawnFields = key;

@@ -12,6 +12,18 @@ const MAX_OWNERS = 8; // that get a button each; more get a menu
 /** @type {(field: Field) => boolean} */
 const isSection = ({ versions }) => !versions.length; // the timers, the tasks or the disk
 
+/** @type {(root: Field) => boolean} */
+const hasFields = ({ children }) => children.some((each) => !isSection(each));
+
+/**
+ * Return a node or a client. For a process without fields of its own, return its first client.
+ * @type {(execution: Execution, node: string) => string}
+ */
+export function firstOwnerIn({ owners, code }, node) {
+  const ids = [...owners].filter(([id, root]) => code.processes[id] === node && hasFields(root)).map(([id]) => id);
+  return ids.includes(node) ? node : ids[0] ?? node;
+}
+
 /** @type {(field: Field, visit: Visit) => Field[]} */
 function existing({ children }, visit) {
   /** @type {(field: Field) => number} */
@@ -76,7 +88,7 @@ export class Fields {
 
   /** @type {(execution: Execution, owner: string) => HTMLElement[]} */
   drawOwners({ owners }, owner) {
-    const ids = [...owners].filter(([id, { children }]) => children.some((each) => !isSection(each)) || id === owner).map(([id]) => id);
+    const ids = [...owners].filter(([id, root]) => hasFields(root) || id === owner).map(([id]) => id);
     if (ids.length <= MAX_OWNERS) {
       return ids.map((id) => setAttributes(makeButton(id, () => this.selectOwner(id), "debug-button"), { "aria-pressed": id === owner, title: `Show ${id}` }));
     }
