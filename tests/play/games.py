@@ -3,6 +3,7 @@
 from autograder.play.replay import Question, answer, record
 from tests.mutants import mutants
 from tests.mutants.mutants import SOLUTIONS
+from tests.report.viewer.stages import actors_at, rows_at
 
 WAIT, NEXT = ("wait", 1), ("next_message",)
 
@@ -14,21 +15,15 @@ def play(lab, moves, root=SOLUTIONS, seed=1, **options):
     return recording
 
 
-def _parts_at(tracks, time):
-    for track in tracks:
-        shown = [part for since, part in track if time is None or since <= time]
-        if shown and shown[-1] is not None:
-            yield shown[-1]
-
-
 def actors(recording, time=None):
     """Return the actors by ID, at a time in microseconds or at the end."""
-    return {each.id: each for each in _parts_at(recording.actors, time)}
+    return {each.id: each for each in actors_at(recording, recording.end if time is None else time)}
 
 
 def rows(recording, table, time=None):
     """Return the chips of a table's rows by label, at a time in microseconds or at the end."""
-    return {e.label: e.chips for e in _parts_at(recording.rows, time) if e.table == table}
+    shown = rows_at(recording, recording.end if time is None else time)
+    return {e.label: e.chips for e in shown if e.table == table}
 
 
 def said(recording):

@@ -4,6 +4,7 @@ import shutil
 import subprocess
 import sys
 
+import msgspec
 import pytest
 
 from autograder.play.replay import Question, answer, game_of
@@ -44,6 +45,18 @@ def log_of(recording, server):
     return [f"{e.column} {e.note} {e.text}" for e in rows(recording, "log")[server]]
 
 
+def unconfirmed(recording, server):
+    return [e.text for e in rows(recording, "log")[server] if "unconfirmed" in e.look]
+
+
+def test_recording_grows_in_proportion_to_the_log():
+    def size(commands):
+        moves = [("submit", "n3", "a"), ("wait", 0.02)] * commands
+        return len(msgspec.json.encode(play("raft", [WAIT, *moves]).rows))
+
+    assert size(40) < 2.2 * size(20)
+
+
 def test_no_op_is_dashed_until_it_is_committed():
     recording = play("raft", [WAIT])
     [won] = (each.time for each in recording.narration if "wins" in each.text)
@@ -59,10 +72,6 @@ def test_message_that_outruns_an_isolation_is_explained():
         "The message from n3 to n1 is released",
         "It was sent before n1 was cut off, so it still gets through",
     ]
-
-
-def unconfirmed(recording, server):
-    return [e.text for e in rows(recording, "log")[server] if "unconfirmed" in e.look]
 
 
 def run_saved_test(moves, root, host="inline", **options):

@@ -101,6 +101,7 @@ class Row(msgspec.Struct, frozen=True, omit_defaults=True):
     """A row of state below the stage. The rows with the same `table`, which is its heading, line up.
 
     A grid begins at the column `first`, so that it can show a window of a long log.
+    Only `tracks` sets `kept`, the number of leading chips that it has omitted because they are unchanged.
     """
 
     table: str
@@ -108,6 +109,7 @@ class Row(msgspec.Struct, frozen=True, omit_defaults=True):
     chips: Sequence[Chip] = ()
     look: str = ""
     first: int = 1
+    kept: int = 0
 
 
 class Label(msgspec.Struct, frozen=True, omit_defaults=True):

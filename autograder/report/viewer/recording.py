@@ -134,7 +134,7 @@ class Recording(msgspec.Struct, tag="recording", tag_field="is", kw_only=True):
         end: The time of the last one.
         marks: The moves that have begun, which are the first of `moves`.
         actors: For each actor, its pictures with the times at which they begin. None removes it.
-        rows: The same for each row.
+        rows: The same for each row. Its chips follow the first `kept` of its previous picture.
         labels: The descriptions of the messages.
         flights: The messages, in the order in which they were sent.
         narration: The changes in words.

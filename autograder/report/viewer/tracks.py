@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import Generic, TypeVar
 
-from autograder.report.viewer.picture import Actor, Row
+from msgspec.structs import replace
+
+from autograder.report.viewer.picture import Actor, Chip, Row
 
 PartT = TypeVar("PartT", Actor, Row)
 
@@ -24,8 +26,8 @@ class Tracks:
 
     @property
     def rows(self) -> list[list[tuple[int, Row | None]]]:
-        """The track of each row."""
-        return [*self._rows.tracks.values()]
+        """The track of each row, without the chips that begin the row's previous version too."""
+        return [[*_without_repeats(track)] for track in self._rows.tracks.values()]
 
     def draw(self, picture: Iterable[Actor | Row], now: int) -> None:
         """Add the picture of a moment."""
@@ -34,6 +36,17 @@ class Tracks:
         self._last = parts
         self._actors.extend({p.id: p for p in parts if isinstance(p, Actor)}, now)
         self._rows.extend({(p.table, p.label): p for p in parts if isinstance(p, Row)}, now)
+
+
+def _without_repeats(track: list[tuple[int, Row | None]]) -> Iterator[tuple[int, Row | None]]:
+    """Shorten a track, or a growing log would make its recording grow quadratically."""
+    before: Sequence[Chip] = ()
+    for time, row in track:
+        chips = row.chips if row else ()
+        pairs = enumerate(zip(before, chips, strict=False))
+        kept = next((n for n, (old, new) in pairs if old != new), min(len(before), len(chips)))
+        yield time, row and replace(row, chips=chips[kept:], kept=kept)
+        before = chips
 
 
 class _Parts(Generic[PartT]):

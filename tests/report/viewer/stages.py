@@ -2,6 +2,8 @@
 
 from bisect import bisect_right
 
+from msgspec.structs import replace
+
 
 def _values_at(tracks, time):
     ends = ((track, bisect_right(track, time, key=lambda change: change[0])) for track in tracks)
@@ -12,8 +14,15 @@ def actors_at(recording, time):
     return _values_at(recording.actors, time)
 
 
+def _with_all_chips(track):
+    chips = []
+    for time, row in track:
+        chips = [*chips[: row.kept], *row.chips] if row else []
+        yield time, row and replace(row, chips=chips, kept=0)
+
+
 def rows_at(recording, time):
-    return _values_at(recording.rows, time)
+    return _values_at([[*_with_all_chips(track)] for track in recording.rows], time)
 
 
 def sentences(recording):

@@ -1,5 +1,5 @@
 // A recording, indexed by time: what is on the stage at a moment, where Next event stops, and how fast time passes.
-/** @import { Cursor, Flight, Recording, Track } from "./types.js" */
+/** @import { Cursor, Flight, Recording, Row, Track } from "./types.js" */
 import { countUntil } from "./html.js";
 
 const TOGETHER = 0.3; // latencies within which sentences and messages are one event
@@ -13,6 +13,19 @@ const valueAt = (track, time) => track[countUntil(track, time, ([since]) => sinc
 
 /** @type {<T>(tracks: Track<T>[], time: number) => T[]} */
 const valuesAt = (tracks, time) => tracks.map((track) => valueAt(track, time)).filter((value) => value !== null);
+
+/**
+ * Return a row's track with the chips that each version has kept from the previous one.
+ * @type {(track: Track<Row>) => Track<Row>}
+ */
+function withAllChips(track) {
+  /** @type {Required<Row>["chips"]} */
+  let chips = [];
+  return track.map(([time, row]) => {
+    chips = [...chips.slice(0, row?.kept ?? 0), ...(row?.chips ?? [])];
+    return [time, row && { ...row, chips }];
+  });
+}
 
 /** @type {(flight: Flight, time: number) => boolean} */
 export const isUnderway = (flight, time) => flight.sent <= time && time < (flight.ended ?? Infinity);
@@ -33,6 +46,7 @@ export class Reel {
   /** @param {Recording} recording */
   constructor(recording) {
     this.recording = recording;
+    this.rows = recording.rows.map(withAllChips);
     /** @type {Flight[]} */
     this.flights = recording.flights.map(([src, dest, type, label, sent, ended, isLost, isRoutine, holds, number]) => {
       const duration = ended === null || isLost || holds.length ? recording.latency : Math.max(ended - sent, 1);
@@ -124,7 +138,7 @@ export class Reel {
 
   /** @param {number} time */
   rowsAt(time) {
-    return valuesAt(this.recording.rows, time);
+    return valuesAt(this.rows, time);
   }
 
   /**

@@ -10,7 +10,7 @@
  * @typedef {{id: string, status: string, place: {x: number, y: number, side: string}, chips?: Chip[], buttons?: Button[],
  *   look?: string, note?: string, address?: string, links?: string[], cut?: string[]}} Actor
  */
-/** @typedef {{table: string, label: string, chips?: Chip[], look?: string, first?: number}} Row */
+/** @typedef {{table: string, label: string, chips?: Chip[], look?: string, first?: number, kept?: number}} Row */
 /** @typedef {{text: string, description: string, kind?: string}} Label */
 /** @typedef {{begin: number, end: number, text: string}} Mark */
 /** @typedef {{id: string, title: string, text: string, hint: string, options: Options, can_show: boolean, reached: number | null}} Goal */
