@@ -38,13 +38,19 @@ showRecording(document.getElementById("game"), recording, { plays: true });
 
 
 def without_code(recording: Recording) -> Recording:
-    """Return a recording without the program's output, and without the report, which quotes its lines."""
+    """Return a recording without the program's output, and without the report, which quotes its lines.
+
+    Nobody can make a move in such a recording, so it has no buttons either.
+    """
+    actors = [
+        [(time, e and replace(e, buttons=())) for time, e in each] for each in recording.actors
+    ]
     stop = recording.stop
     if stop is not None:
         stop = Stop(
             stop.kind, "Stopped at unwritten code." if stop.kind == "stub" else stop.headline
         )
-    return replace(recording, prints=[], stop=stop, notice="", details=None)
+    return replace(recording, actors=actors, prints=[], stop=stop, notice="", details=None)
 
 
 def shared_page(recording: Recording) -> str:

@@ -302,6 +302,7 @@ def test_joined_script_has_no_imports(entry):
     script = scripts.script(entry)
     assert not re.search("^(import|export) ", script, re.M)
     assert "</script" not in script
+    assert ("class Debugger" in script) == ("class Sequence" in script) == (entry == PLAYER)
 
 
 SHOWS_ITS_HASHES = """

@@ -1,12 +1,15 @@
 // The entry point for a playable game. It keeps the moves, and asks its host for a new recording after each change.
+/** @import { Owner } from "../../report/viewer/scripts/screen.js" */
 /** @import { Game, Host, Move, Options, Question, Recording } from "../../report/viewer/scripts/types.js" */
 import { ActionBar } from "./action_bar.js";
+import { Debugger } from "../../report/viewer/scripts/debugger/debugger.js";
 import { GameDetails } from "./details.js";
 import { Goals } from "./goals.js";
 import { countMoves, isGame, movesUntil, newGame, withoutLastMove } from "./history.js";
 import { make, prefersStillness, setText } from "../../report/viewer/scripts/html.js";
 import { Questions } from "./questions.js";
 import { Screen } from "../../report/viewer/scripts/screen.js";
+import { Sequence } from "../../report/viewer/scripts/sequence/sequence.js";
 import { Notice, Toolbar } from "./toolbar.js";
 
 const AHEAD = 2.2e6; // microseconds that are recorded beyond the moment on the stage; tests/bench/play.py has the same
@@ -61,13 +64,15 @@ export class Player {
         this.screen.draw();
       },
     });
-    /** @type {Screen} */
-    this.screen = new Screen({
+    /** @type {Owner} */
+    const owner = {
       extend: (time) => this.extend(time),
       onDraw: () => this.onDraw(),
       remark: (text) => this.remark.show(text, {}, `at ${this.playhead.time}`),
       addLinks: (report) => host.addLinks?.(report),
-    }, host.openLine);
+    };
+    /** @type {Screen} */
+    this.screen = new Screen({ Debugger, Sequence, owner, openLine: host.openLine });
     this.actionBar = new ActionBar(this.screen, (move) => this.move(move));
     this.details = new GameDetails(this.screen, this.questions, (question) => this.ask(question));
     this.playhead = this.screen.playhead;

@@ -1,7 +1,7 @@
 """The viewer's JavaScript modules and style sheets.
 
 page.js         the entry point for a page with test runs
-viewer.js       `showRecording`, the entry point for a finished game
+viewer.js       `showRecording`, the entry point for a finished game, without the debugger and the Sequence
 types.js        the recording's format
 reel.js         a recording, indexed by time
 playhead.js     the moment of the cursor, and its animation

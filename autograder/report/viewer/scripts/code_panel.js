@@ -1,14 +1,17 @@
 // The debugger, and the rules for when it follows the cursor. In a game, its code and its fields open on request.
+/** @import { Debugger } from "./debugger/debugger.js" */
 /** @import { Cursor, Details, OpenLine } from "./types.js" */
-import { Debugger } from "./debugger/debugger.js";
 import { make, makeButton, setAttributes, setText } from "./html.js";
 
 const FOLLOW_MS = 250; // between two updates while time runs
 
 export class CodePanel {
-  /** @param {{seek: (cursor: Cursor) => void, redraw: () => void, openLine?: OpenLine}} actions */
-  constructor({ seek, redraw, openLine }) {
-    this.debugger = new Debugger({
+  /**
+   * @param {{seek: (cursor: Cursor) => void, redraw: () => void, openLine?: OpenLine}} actions
+   * @param {typeof Debugger} [DebuggerClass]
+   */
+  constructor({ seek, redraw, openLine }, DebuggerClass) {
+    this.debugger = DebuggerClass && new DebuggerClass({
       seek: (/** @type {Cursor} */ cursor) => {
         this.isOpen = this.isSeeking = true;
         seek(cursor);
@@ -25,8 +28,8 @@ export class CodePanel {
     this.followedAt = 0;
     this.codeNotice = make("div", "play-waiting-view");
     this.fieldsNotice = make("div", "play-waiting-view");
-    this.element = make("div", "play-code", this.codeNotice, this.debugger.element);
-    this.fields = make("div", "play-fields", this.fieldsNotice, this.debugger.fields);
+    this.element = make("div", "play-code", this.codeNotice, this.debugger?.element ?? "");
+    this.fields = make("div", "play-fields", this.fieldsNotice, this.debugger?.fields ?? "");
     this.opener = makeButton("Code", () => {
       this.isOpen = !this.isOpen;
       redraw();
@@ -43,7 +46,7 @@ export class CodePanel {
   load(code) {
     if (code === this.code) return;
     Object.assign(this, { code, followed: "" });
-    this.debugger.load(code);
+    this.debugger?.load(code);
   }
 
   /**
@@ -57,6 +60,7 @@ export class CodePanel {
     setAttributes(this.fieldsOpener, { "aria-expanded": this.showsFields });
     setText(this.codeNotice, notices.code);
     setText(this.fieldsNotice, notices.fields);
+    if (!this.debugger) return;
     this.debugger.element.hidden = !this.code || Boolean(notices.code);
     this.debugger.fields.hidden = !this.code || Boolean(notices.fields);
   }
@@ -69,6 +73,6 @@ export class CodePanel {
     const key = JSON.stringify(cursor), now = performance.now(), isVisible = !this.element.hidden || !this.fields.hidden;
     if (!this.code || !isVisible || key === this.followed || (isMoving && now - this.followedAt < FOLLOW_MS)) return;
     Object.assign(this, { followed: key, followedAt: now });
-    if (!this.isSeeking) this.debugger.follow(cursor);
+    if (!this.isSeeking) this.debugger?.follow(cursor);
   }
 }

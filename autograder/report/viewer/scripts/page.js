@@ -1,8 +1,10 @@
 // The entry point for a page with test runs. It replaces each static SVG by the viewer; see pages.py.
 /** @import { Recording } from "./types.js" */
+import { Debugger } from "./debugger/debugger.js";
 import { connectFrame, findEditor } from "./frame.js";
 import { make, makeButton, setAttributes } from "./html.js";
 import { Screen } from "./screen.js";
+import { Sequence } from "./sequence/sequence.js";
 
 const RECEIPT_MS = 2_000;
 
@@ -42,7 +44,7 @@ function addButtons(header) {
 /** @param {HTMLElement} figure */
 async function start(figure) {
   const recording = await unpack(partOf(figure, ".run-recording").textContent ?? "");
-  const screen = new Screen(undefined, findEditor());
+  const screen = new Screen({ Debugger, Sequence, openLine: findEditor() });
   partOf(figure, ".run-panes").replaceChildren(screen.element);
   figure.dataset.live = "";
   addButtons(partOf(figure, ".run-header"));

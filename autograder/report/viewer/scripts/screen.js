@@ -1,4 +1,6 @@
 // A whole screen: the controls of time, the views, the code, and the one cursor that they share. It leaves moves to its owner.
+/** @import { Debugger } from "./debugger/debugger.js" */
+/** @import { Sequence } from "./sequence/sequence.js" */
 /** @import { Selection } from "./scene.js" */
 /** @import { Cursor, Details, Flight, OpenLine, Recording } from "./types.js" */
 import { CodePanel } from "./code_panel.js";
@@ -24,10 +26,10 @@ const NOTHING = { actor: "", message: -1 };
 
 export class Screen {
   /**
-   * @param {Owner} [owner]
-   * @param {OpenLine} [openLine]
+   * The caller passes the classes that show details, so that a page with only a recording does not contain them.
+   * @param {{Debugger?: typeof Debugger, Sequence?: typeof Sequence, owner?: Owner, openLine?: OpenLine}} parts
    */
-  constructor(owner, openLine) {
+  constructor({ Debugger, Sequence, owner, openLine } = {}) {
     this.owner = owner;
     this.isLive = false; // whether the player can make moves
     this.isRun = false; // whether the recording is a test's run, and not a game
@@ -47,8 +49,8 @@ export class Screen {
       redraw,
     });
     this.tabs = new Tabs(["Stage", "Sequence", "Log"], redraw);
-    this.views = new Views(moveTo);
-    this.code = new CodePanel({ seek: moveTo, redraw, openLine });
+    this.views = new Views(moveTo, Sequence);
+    this.code = new CodePanel({ seek: moveTo, redraw, openLine }, Debugger);
     this.timeline = new Timeline((time) => this.playhead.seek(Math.min(time, this.playhead.horizon)), () => this.goToViolation());
     this.back = setAttributes(makeButton("◂", () => this.step(-1)), { "aria-label": "Previous event", title: "Previous event (←)" });
     this.runButton = makeButton("Run", () => this.toggle(), "play-button play-run");
@@ -117,7 +119,7 @@ export class Screen {
   goToViolation() {
     const violation = typeof this.details === "string" ? null : this.details.violation;
     if (violation) this.moveTo(violation);
-    if (violation && this.code.code) this.code.debugger.open();
+    if (violation && this.code.code) this.code.debugger?.open();
   }
 
   /**
@@ -210,7 +212,7 @@ export class Screen {
     if (event.key === "Escape" && !this.isRun) return this.deselect();
     const hasOwnKeys = target.matches("select, .play-table");
     if (!reel || hasOwnKeys || event.ctrlKey || event.metaKey || event.altKey) return;
-    const isUsed = (this.views.current === this.views.log && this.views.log?.onKey(event)) || (!this.code.element.hidden && this.code.code && this.code.debugger.onKey(event));
+    const isUsed = (this.views.current === this.views.log && this.views.log?.onKey(event)) || (!this.code.element.hidden && this.code.code && this.code.debugger?.onKey(event));
     if (isUsed) return event.preventDefault();
     const ends = reel.marks.map((mark) => mark.end), { begin } = reel.recording;
     /** @type {Record<string, (() => void) | undefined>} */

@@ -1,14 +1,18 @@
 // The Sequence and the Log behind their tabs. Each is built when it is first shown, and follows the cursor only while it is.
 /** @import { Reel } from "./reel.js" */
+/** @import { Sequence } from "./sequence/sequence.js" */
 /** @import { Cursor, Details } from "./types.js" */
 import { make, setChildren, setText } from "./html.js";
 import { linesOfGame, linesOfTable } from "./log/lines.js";
 import { Log } from "./log/log.js";
-import { Sequence } from "./sequence/sequence.js";
 
 export class Views {
-  /** @param {(cursor: Cursor) => void} choose Called when the reader selects an event. */
-  constructor(choose) {
+  /**
+   * @param {(cursor: Cursor) => void} choose Called when the reader selects an event.
+   * @param {typeof Sequence} [SequenceClass]
+   */
+  constructor(choose, SequenceClass) {
+    this.SequenceClass = SequenceClass;
     this.choose = choose;
     this.element = make("div", "play-view");
     this.waiting = make("div", "play-waiting-view");
@@ -45,11 +49,11 @@ export class Views {
 
   /** @param {Details} details */
   sequenceOf(details) {
-    if (this.sources.sequence === (this.sources.sequence = details)) return this.sequence;
+    if (!this.SequenceClass || this.sources.sequence === (this.sources.sequence = details)) return this.sequence;
     const legend = make("div", "run-below");
     legend.innerHTML = details.legend; // html.py has escaped the run's text in it
     const summary = /** @type {Element} */ (legend.querySelector("summary"));
-    const sequence = new Sequence(details.drawing, summary, (row) => this.choose(sequence.cursorOf(row)));
+    const sequence = new this.SequenceClass(details.drawing, summary, (row) => this.choose(sequence.cursorOf(row)));
     summary.after(...legend.querySelectorAll(".run-inferred"));
     sequence.element.append(legend);
     return (this.sequence = sequence);
