@@ -288,7 +288,7 @@ def test_message_can_be_held_released_and_dropped(stage, address):
     stage.press("Drop", "+1 s")
     assert stage.page.locator(".play-packet.is-held").inner_text() == "vote?"
     assert "n3 wins term 1" not in stage.page.evaluate("String(player.recording.narration)")
-    stage.page.locator(".play-packet.is-held").click()
+    stage.page.locator(".play-packet.is-held").tap()
     stage.press("Release", "+1 s")
     assert stage.page.locator(".play-packet.is-held").count() == 0
     assert [move[0] for move in stage.moves] == ["hold_message", "drop_message", "release_message"]
@@ -434,6 +434,8 @@ def test_game_fits_beside_the_editor_and_on_a_phone(stage, address, lab):
     for (width, height), scheme in (PANE, "light"), (PHONE, "dark"):
         stage.page.set_viewport_size({"width": width, "height": height})
         assert stage.text("actions").startswith("Select a node")
+        bar = stage.page.locator(".play-actions").bounding_box()
+        assert bar["y"] + bar["height"] < height - 40, "the workspace needs room too"
         layout = stage.page.evaluate(LAYOUT)
         for disc in reversed(stage.page.locator(".play-disc").all()):
             disc.tap()
