@@ -11,7 +11,8 @@ loadingBar.setAttribute("aria-label", "Python download");
 const stopButton = button("Stop", () => restart("Stopped. Your code is unchanged."));
 const retryButton = button("Try again", retryDownloads);
 const licenses = Object.assign(link("Licenses", new URL("LICENSES.txt", import.meta.url)), { target: "_blank" });
-export const statusBar = element("div", "live-state", loadingBar, status, retryButton, stopButton, licenses);
+export const statusBar = element("section", "live-state", loadingBar, status, retryButton, stopButton, licenses);
+statusBar.setAttribute("aria-label", "Python");
 statusBar.hidden = loadingBar.hidden = retryButton.hidden = stopButton.hidden = true;
 document.body.append(statusBar);
 

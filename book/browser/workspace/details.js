@@ -33,7 +33,7 @@ export function withLinks(text) {
 
 const withCode = (text) => text.split("`").map((part, index) => (index % 2 ? element("code", "", part) : part));
 export const withCodeAndLinks = (text) => withCode(text).flatMap((part) => (typeof part === "string" ? withLinks(part) : part));
-const field = (name, content) => element("div", "field", element("h4", "", name), content);
+const field = (name, content) => element("div", "field", element("h3", "", name), content);
 const block = (text, className = "") => element("pre", className, ...withLinks(text));
 const sentence = (name, text) => text && field(name, element("p", "", ...withCode(text)));
 
@@ -75,7 +75,7 @@ function leaveFullWindow() {
 function diagram(result) {
   const { name, diagram: html, minimized, recorded } = result;
   const toggle = recorded ? button("Step through", () => setFullWindow(box, !box.matches(".full-window"))) : stepButton(result);
-  const title = element("h4", "", `${name}${minimized ? ", minimized" : ""}`);
+  const title = element("h3", "", `${name}${minimized ? ", minimized" : ""}`);
   const box = element("div", "diagram", element("div", "diagram-bar", title, toggle), diagramFrame(name, html, { hasEditor: true, view: "Sequence" }));
   return box;
 }

@@ -76,7 +76,7 @@ def test_game_is_played_on_the_stage(device, address):
     device.tap(".play-moves button", "Put")
     device.see(".play-title", "x/y z")
     device.tap("button", "+1 s")
-    device.see(".play-account table", "x/y z")
+    device.see(".play-table", "x/y z")
     device.see(IDLE)
     assert device.violations("body") == []
 
