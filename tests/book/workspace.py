@@ -15,7 +15,11 @@ SOLUTION = {file: (REPOSITORY / "solutions" / file).read_text("utf-8") for file 
 STUB = {file: (REPOSITORY / "labs" / file).read_text("utf-8") for file in KV_FILES}
 PROGRESS_FILE = "workspace-progress.json"
 PASSED, FAILED = "Finished. This run passed.", "Finished. This run did not pass."
-IDLE_WORKER = "window.Worker = class { postMessage() {} }"
+# It has downloaded Python and never starts it. Otherwise the page would report a stalled download.
+IDLE_WORKER = """window.Worker = class {
+  constructor() { queueMicrotask(() => this.onmessage({ data: { kind: "loading", fraction: 1 } })); }
+  postMessage() {}
+}"""
 # The first lab's answers, in the order of its stubs.
 ECHO = "return EchoOk(request.echo)"
 UNIQUE_IDS = ("pass", "return GenerateOk(str(self.random.getrandbits(128)))")
