@@ -183,7 +183,8 @@ def test_a_game_starts_on_a_busy_page_keeps_its_keys_and_has_two_views(
         page, games = notebook.page, notebook.page.locator(".play.is-live")
         page.evaluate(EXPIRE_TIMEOUTS)
         output = notebook.run("play(")
-        games.get_by_role("button", name="Next event").click()
+        press(games, "Share this game")
+        expect(output.get_by_role("link", name="Download")).to_be_visible()
         assert_keeps_its_keys(output.locator(CONTROLS))
         games.get_by_label("Speed").press("ArrowDown")
         assert games.get_by_label("Speed").evaluate("(menu) => menu.selectedIndex") == 1

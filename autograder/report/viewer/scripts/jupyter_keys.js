@@ -1,10 +1,12 @@
 // JupyterLab takes a key for a command, such as x for cutting a cell, unless the focused element itself opts out.
 
+const GAME = ".play, .play-widget"; // the widget has a link below the screen
+
 /** @param {KeyboardEvent} event */
 function optOut({ target, key, ctrlKey, metaKey }) {
   const isSave = (ctrlKey || metaKey) && key.toLowerCase() === "s";
   // JupyterLab looks for the attribute from the target upward, so saving needs a path without it.
-  for (let each = /** @type {Element | null} */ (target); each?.closest?.(".play"); each = each.parentElement) {
+  for (let each = /** @type {Element | null} */ (target); each?.closest?.(GAME); each = each.parentElement) {
     each.toggleAttribute("data-lm-suppress-shortcuts", !isSave);
   }
 }
@@ -14,7 +16,7 @@ function optOut({ target, key, ctrlKey, metaKey }) {
  * @param {InputEvent} event
  */
 function hideEnter(event) {
-  if (event.inputType === "insertLineBreak" && /** @type {Element} */ (event.target).closest(".play")) event.stopPropagation();
+  if (event.inputType === "insertLineBreak" && /** @type {Element} */ (event.target).closest(GAME)) event.stopPropagation();
 }
 
 /** Keep the keys that are pressed in a screen from JupyterLab, apart from Ctrl+S. The window gets a key first. */
