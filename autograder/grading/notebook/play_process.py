@@ -24,8 +24,11 @@ class ReplayProcess(ChildProcess):
     """A process that answers each line of JSON with another, until the kernel exits."""
 
     def __init__(self) -> None:
-        # Sets keep their own order in prints and messages, which a restart should not change.
-        super().__init__(__name__, PYTHONHASHSEED="1")
+        super().__init__(
+            __name__,
+            PYTHONHASHSEED="1",  # for sets in prints and messages, which keep their own order
+            MALLOC_ARENA_MAX="1",  # each thread's arena would take 64 MiB of the memory limit
+        )
 
     def answer(self, question: Question, root: Path) -> str:
         """Return the answer to a question as JSON, or raise `ReplayFailed`."""
