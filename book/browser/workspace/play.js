@@ -2,7 +2,7 @@
 /** @import { GameFile, Host } from "../../../autograder/report/viewer/scripts/types.js" */
 import { element } from "../dom.js";
 import { allFiles } from "../editors.js";
-import { pythonIdle, setStatus, startPython } from "../python.js";
+import { clearFailure, pythonIdle, reportFailure, setStatus, startPython } from "../python.js";
 import { loadFile, onChange } from "../storage.js";
 import { withLinks } from "./details.js";
 import { goToLine, resolveFile } from "./files.js";
@@ -30,9 +30,12 @@ export const isStub = () => lab.labFiles.every((/** @type {string} */ file) => l
 /** @param {string} goal */
 async function fetchRecording(goal) {
   const { recordings } = lab.play;
+  if (!Object.hasOwn(recordings, goal)) return undefined;
+  clearFailure("the recording");
   try {
-    return Object.hasOwn(recordings, goal) ? await (await fetch(recordings[goal])).json() : undefined;
+    return await (await fetch(recordings[goal])).json();
   } catch {
+    reportFailure("the recording", "incomplete download", () => replay());
     return undefined; // the player then shows the reader's own run
   }
 }

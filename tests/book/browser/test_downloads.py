@@ -107,3 +107,13 @@ def test_later_downloads_of_a_chapter_are_reported(tab, faults, fault):
     ):
         retry(tab, faults, "Code completion could not be loaded (jedi.zip.gz: ", "jedi.zip.gz")
     assert tab.status.inner_text() == "Done."
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("fault", FAULTS)
+def test_missing_recording_is_reported(tab, faults, fault):
+    faults["example.json"] = fault
+    tab.enter("kv.html?play")
+    retry(tab, faults, "The recording could not be loaded", "example.json")
+    tab.page.get_by_text("This is a recording of our solution.").wait_for(timeout=PYTHON_TIMEOUT)
+    assert not tab.page.get_by_role("button", name="Try again").is_visible()

@@ -34,7 +34,7 @@ FILL_STORAGE = """() => {
 PASS_ALL = """async () => {
   const { saveResult, stampTests } = await import("./_static/browser/workspace/results.js");
   const { tests } = JSON.parse(document.getElementById("lab").textContent), stampOf = stampTests();
-  for (const name in tests) saveResult({ name, verdict: "PASS" }, stampOf(name), false);
+  for (const name in tests) saveResult({ name, verdict: "PASS" }, stampOf({}), false);
 }"""
 
 
