@@ -35,7 +35,7 @@ def typed(tmp_path_factory):
         ("self.", "node term submit", "call send spawn disk id peers random main __init__"),
         ("self._votes = set()\nself.", "_votes", ""),
         ("self.node.", "call send spawn disk id peers random", "node"),
-        ("self.log = Log(self.node.disk)\nself.log.", "append last_index", ""),
+        ("self.vote = Vote(1, True)\nself.vote.", "term vote_granted", "candidate_id"),
         ("reply = await self.node.call('n1', request)\nreply.", "vote_granted", "candidate_id"),
         ("Role.", "FOLLOWER CANDIDATE LEADER", "name value"),
         ("Role.LEADER.", "name value", "str"),
