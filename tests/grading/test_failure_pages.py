@@ -104,6 +104,8 @@ def test_grade_links_only_in_ones_own_labs(tmp_path):
     for verbosity in ((), ("-v",)):
         output = autograder(tmp_path, "grade", *options, *verbosity, code=1)
         assert {*pages_in(tmp_path)} == {*linked_pages(output)} != set()
+        for page in pages_in(tmp_path):  # the next report may show another failure
+            page.unlink()
 
 
 @pytest.mark.slow
