@@ -37,7 +37,7 @@ def measure_many_files(quick: bool) -> list[Row]:
     few, many = interleave(rounds, lambda: count_words(files), lambda: count_words(10 * files))
     label = f"mapreduce run, {10 * files:,} files / {files:,}"
     note = f"{min(many):.1f} s and {min(few):.1f} s of CPU time"
-    return [Row(label, ratio(many, few), "times", at_most(12), note)]
+    return [Row(label, ratio(many, few), "times", at_most(10), note)]
 
 
 def count_words(files: int) -> float:
