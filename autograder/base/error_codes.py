@@ -31,9 +31,8 @@ if TYPE_CHECKING:
 # The codes that checks and fakes use. They are not read from `labs/`, so that an edited or missing file
 # cannot change a verdict. `tests/base/test_error_codes.py` compares them with the declarations.
 TIMEOUT, ABORTED, KEY_DOES_NOT_EXIST, PRECONDITION_FAILED = 0, 14, 20, 22
-DEFINITE = frozenset(
-    {1, 10, 11, 12, 14, 20, 21, 22, 30}
-)  # the errors after which nothing has changed
+DEFINITE = frozenset({1, 10, 11, 12, 14, 20, 21, 22, 30})
+"""The errors after which nothing has changed."""
 MAYBE = 1001
 """The error code of a put whose retry was rejected, so that an earlier attempt may have been applied."""
 OLD_REQUEST, DEPOSED, WRONG_GROUP = 1002, 1004, 1005

@@ -154,12 +154,14 @@ class Minimizer:
 
         A write that timed out can explain a much later read, unless an earlier read has seen it.
         """
+        if not self.model.anew:
+            return []
         values = {**self._values_written, **self._values_read(self.part.fixed)}
         uses = (
             [i for i, value in values.items() if value == found]
             for found in self._values_read(places).values()
         )
-        return [i for each in uses if len(each) <= _RARE for i in each] if self.model.anew else []
+        return [i for each in uses if len(each) <= _RARE for i in each]
 
     def _values_read(self, places: list[int]) -> dict[int, Any]:
         operations, model = self.part.timeline.operations, self.model

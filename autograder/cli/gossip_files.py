@@ -120,13 +120,7 @@ def _events(history: Iterable[Operation]) -> Iterator[tuple[Operation, str, str]
         events.append((end, number, True, op, request if op.result is None else op.result))
     for _, _, completes, operation, value in sorted(events, key=lambda event: event[:3]):
         kind = completion_type(operation) if completes else "invoke"
-        yield operation, kind, _as_edn_line(value)
-
-
-def _as_edn_line(value: Any) -> str:
-    if type(value) is list and {*map(type, value)} == {int}:  # a set's reads hold millions in all
-        return str(value).replace(",", "")
-    return re.sub(r"\n *", " ", edn.write(value))
+        yield operation, kind, re.sub(r"\n *", " ", edn.write(value))
 
 
 def draw_failure(folder: Path, result: Mapping[str, Any], trial: Trial) -> Path | None:

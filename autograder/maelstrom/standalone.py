@@ -21,7 +21,7 @@ from autograder.cluster.runner.ending import (
     failure_message,
     with_output,
 )
-from autograder.cluster.runner.machine_trouble import describe_trouble
+from autograder.cluster.runner.machine_trouble import describe_trouble, voiding_cause
 from autograder.cluster.runner.runs import Runner, trouble_of
 from autograder.cluster.runner.settings import Settings
 from autograder.cluster.sandbox import scratch_directory
@@ -108,11 +108,11 @@ def run_workload(config: RunConfig, watch: Watch | None = None) -> Trial:
 
 def _unless_disturbed(ending: Ending, cluster: Cluster) -> Ending:
     """Leave a run undecided if the machine's trouble, such as a lack of memory, may have stopped it."""
+    if ending.verdict is Verdict.PASS:
+        return ending
     trouble = trouble_of(cluster.host, ending)
-    cause = trouble.shortage or ("" if trouble.may_be_own else trouble.interruption)
-    if cause and ending.verdict is not Verdict.PASS:
-        return Ending(Verdict.UNKNOWN, describe_trouble(cause))
-    return ending
+    cause = voiding_cause(trouble, has_passed=False, is_own=trouble.may_be_own)
+    return Ending(Verdict.UNKNOWN, describe_trouble(cause)) if cause else ending
 
 
 def _run_to_end(trial: Trial, cluster: Cluster, watch: Watch | None) -> Ending:

@@ -109,7 +109,7 @@ def first_value(text: str) -> Any:
 
     Most values of a history appear again soon, and then this returns the same object.
     """
-    if text.isdigit() and text.isascii() and len(text) <= MAX_DIGITS:
+    if _is_plain_integer(text):
         return int(text)
     if text[:1] == '"' and "\\" not in text and (end := text.find('"', 1)) > 0:
         return text[1:end]
@@ -266,7 +266,7 @@ class Reader:
         return Atom(f"\\{character}" if visible else f"\\u{ord(character):04x}", character)
 
     def _word(self, word: str) -> Any:
-        if word.isdigit() and word.isascii() and len(word) <= MAX_DIGITS:
+        if _is_plain_integer(word):
             return int(word)
         if word in self._words:
             return self._words[word]
@@ -284,6 +284,10 @@ class Reader:
     def bad(self, why: str) -> BadEdn:
         """Build an error that names the current line."""
         return BadEdn(f"line {self.line}: {why}")
+
+
+def _is_plain_integer(word: str) -> bool:
+    return word.isdigit() and word.isascii() and len(word) <= MAX_DIGITS
 
 
 def _number(word: str) -> Any:
@@ -318,6 +322,8 @@ def write(value: Any, indent: int = 0) -> str:
         pairs = (f"{name_of(name)} {write(each, indent + 1)}" for name, each in value.items())
         return "{" + f",\n{inner}".join(pairs) + "}"
     if isinstance(value, list | tuple):
+        if {*map(type, value)} == {int}:  # the reads of a set hold millions of integers in all
+            return str([*value]).replace(",", "")
         return f"[{' '.join(write(each, indent) for each in value)}]"
     if value is None:
         return "nil"

@@ -23,11 +23,8 @@ from autograder.checkers.histories.plain_events import plain_events
 from autograder.checkers.histories.values import Notation, brief, name_of, pairs_of
 
 MAX_HISTORY_BYTES = 1 << 30  # the maximum size of a history in bytes, after decompression
-COMPRESSED = {
-    b"\x1f\x8b": "gzip",
-    b"BZh": "bz2",
-    b"\xfd7zXZ\x00": "lzma",
-}  # modules, by magic number
+# The modules that decompress a file, by its magic number.
+COMPRESSED = {b"\x1f\x8b": "gzip", b"BZh": "bz2", b"\xfd7zXZ\x00": "lzma"}
 UNSUPPORTED = {
     b"PK\x03\x04": "this is a zip archive: extract the history from it",
     b"\x28\xb5\x2f\xfd": "this file is compressed with zstd: decompress it first",

@@ -51,8 +51,13 @@ def _uninterrupted(attempt: Callable[[], Attempt[ResultT]]) -> tuple[Attempt[Res
     # Without a sandbox, a node may have signaled itself. It then does so at the same point each time.
     points = {(each.trouble.interruption, each.events) for each in attempts}
     is_own = last.trouble.may_be_own and len(points) == 1
-    shortage = "" if last.has_passed else last.trouble.shortage
-    return last, shortage or ("" if is_own else last.trouble.interruption)
+    return last, voiding_cause(last.trouble, has_passed=last.has_passed, is_own=is_own)
+
+
+def voiding_cause(trouble: Trouble, *, has_passed: bool, is_own: bool) -> str:
+    """Return the trouble that voids one run, or "". An interruption that `is_own` does not."""
+    shortage = "" if has_passed else trouble.shortage
+    return shortage or ("" if is_own else trouble.interruption)
 
 
 def describe_trouble(cause: str) -> str:

@@ -166,11 +166,18 @@ class Runner:
             if last.verdict is not Verdict.PASS and not last.is_excused:
                 break
         assert reported is not None, "a test has at least one variant"
-        last = replace(
-            reported, transcripts=transcripts, warning=warning, findings=findings, advice=advice
+        return replace(
+            reported,
+            seed=seed,
+            events=events,
+            virtual_seconds=virtual,
+            real_seconds=real,
+            transcripts=transcripts,
+            warning=warning,
+            findings=findings,
+            advice=advice,
+            loaded_files=loaded,
         )
-        last = replace(last, loaded_files=loaded)
-        return replace(last, seed=seed, events=events, virtual_seconds=virtual, real_seconds=real)
 
     def _run_variant(
         self,

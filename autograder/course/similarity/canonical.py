@@ -22,9 +22,7 @@ from typing import Any
 
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)
 _COMPREHENSIONS = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
-_BLOCKS = frozenset(
-    {*_FUNCTIONS, *_COMPREHENSIONS, ast.ClassDef}
-)  # nodes that bind their own names
+_BLOCKS = frozenset({*_FUNCTIONS, *_COMPREHENSIONS, ast.ClassDef})  # they bind their own names
 _STATEMENTS = frozenset(kind.__name__ for kind in ast.stmt.__subclasses__())
 _NAME_FIELDS = ("id", "name", "arg", "asname", "rest", "attr")
 # The kinds of nodes that have names, and the fields that hold them.

@@ -11,11 +11,8 @@ import traitlets
 from autograder.grading.notebook.play_session import Session, read_example
 from autograder.report.viewer import scripts
 
-_REPLAYED = (
-    "seed",
-    "options",
-    "moves",
-)  # the rest of a game is the moment, which each view has to itself
+# The rest of a game is the moment, which each view has to itself.
+_REPLAYED = ("seed", "options", "moves")
 
 
 class PlayWidget(anywidget.AnyWidget):

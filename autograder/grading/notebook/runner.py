@@ -225,10 +225,7 @@ def _remember(
     for test in tests:
         if is_usual or test.verdict is Verdict.FAIL:
             verdict = weighted(memory.checklist.lab, test)
-            advice, loaded = (
-                details.advice.get(test.name, ()),
-                details.loaded.get(test.name, ()),
-            )
+            advice, loaded = details.advice.get(test.name, ()), details.loaded.get(test.name, ())
             memory.add(verdict, advice, loaded, round=0 if is_usual else 1)
     memory.save()
 
