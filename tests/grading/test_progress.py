@@ -105,6 +105,16 @@ def test_first_stage_of_a_step_is_unfinished_and_breaks_nothing(tmp_path, lab):
         assert not any(is_premature(t, steps[:1], root) for t in verdicts(LABS[lab], "1"))
 
 
+@pytest.mark.parametrize("is_routine", [False, True])
+def test_python_error_is_shown_before_a_step_uses_its_names(tmp_path, is_routine):
+    raised = Failure(Kind.ERROR, traceback=Traceback("n1", 0, (), is_routine=is_routine))
+    tests = verdicts(RAFT, "3B.1", raised)
+    root = write_program("raft", "3A.6", tmp_path)
+    assert any(is_premature(test, steps_of(RAFT), root) for test in tests) == is_routine
+    stage = progress_of_run(RAFT, root, tests).stage
+    assert stage is (Stage.UNWRITTEN if is_routine else Stage.UNKNOWN)
+
+
 def passed(test):
     return msgspec.structs.replace(test, verdict=Verdict.PASS, failure=None)
 

@@ -89,10 +89,12 @@ def _stage(memory: Memory, step: Step, failed: Sequence[TestVerdict]) -> Stage:
         return Stage.UNKNOWN if visit.step_code == memory.code_of(step) else Stage.WRITTEN
     steps = memory.checklist.steps
     stage = _stage_on_arrival(steps, steps.index(step), memory.stubs, memory.stop)
-    if stage is Stage.UNKNOWN and _lacks_names(memory.files, step):
-        return Stage.UNWRITTEN
-    is_python_error = stage is Stage.UNKNOWN and any(map(_is_python_error, failed))
-    return Stage.WRITTEN if is_python_error else stage
+    if stage is not Stage.UNKNOWN:
+        return stage
+    has_python_error = any(map(_is_python_error, failed))
+    if _lacks_names(memory.files, step):
+        return Stage.UNKNOWN if has_python_error else Stage.UNWRITTEN
+    return Stage.WRITTEN if has_python_error else Stage.UNKNOWN
 
 
 def is_premature(test: TestVerdict, steps: Sequence[Step], root: Path) -> bool:
@@ -100,10 +102,10 @@ def is_premature(test: TestVerdict, steps: Sequence[Step], root: Path) -> bool:
 
     For example, the approach of `kv` begins with a server that accepts every put. Two racing puts both
     succeed there, but that server is unfinished and not broken, because nothing in it reads
-    `PreconditionFailed`. A stub, a load error and an infinite loop explain themselves.
+    `PreconditionFailed`. A stub, a Python error and an infinite loop explain themselves.
     """
     step = next((step for step in steps if test.name in step.tests), None)
-    if not (step and test.failure) or is_stub(test) or is_load_error(test) or test.infinite_loop:
+    if not (step and test.failure) or is_stub(test) or _is_python_error(test) or test.infinite_loop:
         return False
     return test.name not in step.first_stage and _lacks_names(root, step)
 
