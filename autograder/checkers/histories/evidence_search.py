@@ -44,11 +44,11 @@ def with_evidence(judged: Judged, budget: int, effort: int | None = None) -> Jud
         effort = REGISTER_EFFORT if model.apply in REGISTERS else DEFAULT_EFFORT
     is_large = not finding.fewest and len(finding.evidence) > MAX_EVIDENCE
     first = first_wrong(operations, model, budget) if is_large else None
-    if first is not None:  # later operations would only make the evidence larger and slower to find
-        operations = [each for each in operations if each.invoked <= (first.returned or 0)]
     if not finding.fewest and effort:
-        smaller = check(operations, model, budget, effort)
-        finding = smaller if smaller.verdict is Verdict.FAIL else finding
+        # Later operations would only make the evidence larger and slower to find.
+        end = None if first is None else first.returned
+        finding = _counterexample(operations, end, model, budget, effort) or finding
+        finding = _without_later_operations(finding, operations, model, budget, effort)
     if finding.fewest and len(finding.evidence) <= MAX_EVIDENCE:
         first = None
     elif not finding.fewest and not is_large:
@@ -59,6 +59,35 @@ def with_evidence(judged: Judged, budget: int, effort: int | None = None) -> Jud
     extra = {id(each) for each in related} - {id(each) for each in shown}
     related = [each for each in operations if id(each) in extra]
     return replace(judged, finding=finding, first=first, related=related)
+
+
+def _counterexample(
+    operations: Sequence[Operation], end: int | None, model: Model, budget: int, effort: int
+) -> Finding | None:
+    """Return a minimized counterexample in the history as it was known at time `end`, if given."""
+    known = operations = [each for each in operations if end is None or each.invoked <= end]
+    if end is not None:  # a slow read may have seen a write that is left out
+        known = list(_prefix((end, len(operations)), operations))
+    finding = check(known, model, budget, effort)
+    originals = {id(copy): each for copy, each in zip(known, operations, strict=True)}
+    evidence = tuple(originals[id(each)] for each in finding.evidence)
+    return replace(finding, evidence=evidence) if finding.verdict is Verdict.FAIL else None
+
+
+def _without_later_operations(
+    finding: Finding, operations: Sequence[Operation], model: Model, budget: int, effort: int
+) -> Finding:
+    """Shorten a counterexample so that it ends with its last read, if that is possible.
+
+    Minimizing lets a removed write take effect at any time, so a stale read of 2 keeps every write of 2,
+    even the later ones. A read of a value that was only written later makes no sense without them.
+    """
+    reads = (each for each in finding.evidence if each.name in model.reads)
+    end = max((each.returned for each in reads if each.returned is not None), default=None)
+    if end is None or finding.evidence[-1].invoked <= end:
+        return finding
+    shorter = _counterexample(operations, end, model, budget, effort)
+    return shorter if shorter and 1 < len(shorter.evidence) < len(finding.evidence) else finding
 
 
 def first_wrong(operations: Sequence[Operation], model: Model, budget: int) -> Operation | None:
