@@ -21,7 +21,7 @@ from autograder.checkers.histories.models import MODELS, TRANSACTIONS, Initial
 from autograder.checkers.histories.parsing import MAX_HISTORY_BYTES, read_limited
 from autograder.checkers.histories.times import UNITS
 from autograder.checkers.minimize import DEFAULT_EFFORT
-from autograder.cli import check_output, exits
+from autograder.cli import check_output, check_page, exits
 from autograder.cli.options import Output, option_with_default
 from autograder.report.wrapping import wrap
 
@@ -49,15 +49,20 @@ class Report(Output):
         if Path(value) == STDIO:
             return STDIO
         file = super().convert(value, parameter, context)
-        if file.is_file():
-            with file.open("rb") as stream:
-                if not re.match(rb'\s*\Z|\{\s*"format": ', stream.read(100)):
-                    raise click.UsageError(
-                        f"--json would overwrite {file}, which is not a report. To print the report, "
-                        "write --json - or put --json last.",
-                        context,
-                    )
+        if not _is_empty_or_begins(file, rb'\{\s*"format": '):
+            raise click.UsageError(
+                f"--json would overwrite {file}, which is not a report. To print the report, "
+                "write --json - or put --json last.",
+                context,
+            )
         return file
+
+
+def _is_empty_or_begins(file: Path, pattern: bytes) -> bool:
+    if not file.is_file():
+        return True
+    with file.open("rb") as stream:
+        return bool(re.match(rb"\s*\Z|" + pattern, stream.read(100)))
 
 
 @dataclass(frozen=True)
@@ -103,7 +108,7 @@ class Options:
     is_flag=True,
     help="Print the full linearization or commit order if the history is valid.",
 )
-@click.option("--html", type=Output(), help="Write a diagram of the history to this file.")
+@click.option("--html", type=Output(), help="Write a diagram of each history to this file.")
 @click.option(
     "--json",
     "json_file",
@@ -142,14 +147,14 @@ def check_command(history: tuple[Path, ...], **given: Any) -> None:
     The verdict is printed as RIGHT (the history is valid under the model), WRONG (it is invalid) or
     UNDECIDED (neither could be established). For snapshot isolation and stronger models, a history is
     valid if an execution that explains it was found. For weaker consistency models, valid only means that
-    no anomaly was found. Of several wrong histories, only the first is explained, except in JSON.
+    no anomaly was found. Of several wrong histories, the terminal explains only the first.
 
     Exit codes: 0 if all histories are valid, 1 if any is invalid, and otherwise 2 (undecided or an
     unusable file). After an internal error, the exit code is 2, unless only minimizing failed.
     """  # noqa: D301 (click needs the \b)
     options = Options(**given)
-    if options.html is not None and len(history) > 1:
-        raise click.UsageError("--html draws one history, but several were given.")
+    if options.html is not None and not _is_empty_or_begins(options.html, rb"\s*<"):
+        raise click.UsageError(f"--html would overwrite {options.html}, which is not a page.")
     for output in (options.html, options.json_file):
         if output not in (None, STDIO) and any(_same_file(output, file) for file in history):
             raise click.UsageError(f"{output} is a history and would be overwritten.")
@@ -161,10 +166,13 @@ def _same_file(one: Any, other: Path) -> bool:
 
 
 def _check_all(files: tuple[Path, ...], options: Options) -> int:
-    results, crashed, wrong = [], False, 0
+    results, figures, crashed, wrong = [], [], False, 0
     for file in files:
         try:
-            result = _check_one(file, options, alone=len(files) == 1, follows_wrong=wrong > 0)
+            judged = _check_one(file, options, alone=len(files) == 1, follows_wrong=wrong > 0)
+            result = _result(judged, options)
+            if options.html is not None:
+                figures.append(check_page.draw_history(judged, file))
             wrong += result["verdict"] == "wrong"
         except (Exception, SystemExit) as error:  # the other files are still checked
             known = isinstance(error, BadHistory)
@@ -172,10 +180,13 @@ def _check_all(files: tuple[Path, ...], options: Options) -> int:
             message = str(error) if known else exits.describe_failure(error)
             exits.emit(line(f"Error: {file}: {message}", MAX_EVIDENCE), err=True)
             result = {"verdict": "error", "message": message}
+            figures.append(check_page.Figure(file, f"Error: {message}"))
         results.append({"file": str(file), **result})
     verdicts = [result["verdict"] for result in results]
     worst = "error" if crashed else next(verdict for verdict in CODES if verdict in verdicts)
     report = {"format": FORMAT, "model": options.model, "verdict": worst, "histories": results}
+    if options.html is not None and set(verdicts) != {"error"}:
+        options.html.write_text(check_page.page(figures), encoding="utf-8", errors="replace")
     if options.json_file == STDIO:
         exits.emit(json.dumps(report, indent=2))
         return CODES[worst]
@@ -189,10 +200,10 @@ def _check_all(files: tuple[Path, ...], options: Options) -> int:
     return CODES[worst]
 
 
-def _check_one(file: Path, options: Options, alone: bool, follows_wrong: bool) -> dict[str, Any]:
+def _check_one(file: Path, options: Options, alone: bool, follows_wrong: bool) -> Judged:
     """Check one file. The verdict is printed before any optional search starts.
 
-    Only the first wrong history's counterexample is printed, so only JSON needs the others.
+    Only the first wrong history's counterexample is printed, so only JSON and HTML need the others.
     """
     prints = options.json_file != STDIO
     judged = decide(
@@ -207,15 +218,15 @@ def _check_one(file: Path, options: Options, alone: bool, follows_wrong: bool) -
             ("" if alone else line(f"{file}: ", MAX_EVIDENCE)) + check_output.verdict_line(judged)
         )
     is_listed = follows_wrong and judged.finding.verdict is Verdict.FAIL
-    if not is_listed or options.json_file is not None:
+    if not is_listed or options.json_file or options.html:
         judged = _explain(judged, options, preview=alone and prints)
     lines = () if is_listed or not prints else check_output.detail_lines(judged, options.order)
     if details := "\n".join(lines):
         exits.emit(wrap(details, label="" if alone else "  "))
-    if options.html is not None:
-        options.html.write_text(
-            check_output.diagram_page(judged, file.name), encoding="utf-8", errors="replace"
-        )
+    return judged
+
+
+def _result(judged: Judged, options: Options) -> dict[str, Any]:
     if options.json_file is None:
         return {"verdict": check_output.VERDICT_LABELS[judged.finding.verdict].lower()}
     return check_output.as_json(judged if options.order else replace(judged, order=()))

@@ -1,4 +1,4 @@
-"""The output of `autograder check`: text, JSON and diagrams."""
+"""The output of `autograder check`: text and JSON."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from autograder.base.error_codes import ErrorTable, error_name
+from autograder.base.error_codes import error_name
 from autograder.base.sanitize import MAX_EVIDENCE, line
 from autograder.base.verdict import Verdict
 from autograder.base.wording import counted
@@ -100,13 +100,13 @@ def explanation(judged: Judged) -> str:
         return f"the history is linearizable up to the result in {where}, which is impossible at that point"
     if model is None:
         return finding.sentence
-    wording = _FileWording(judged)
+    wording = FileWording(judged)
     evidence = tuple(wording.display(each) for each in finding.evidence)
     history = [_with_client_label(each) for each in judged.operations] if model.denied else ()
     return explain_counterexample(evidence, model, history, wording)
 
 
-class _FileWording:
+class FileWording:
     """The wording for explaining a violation in terms of the user's history file.
 
     It refers to operations by line number, and mentions only times that the file contains.
@@ -202,25 +202,3 @@ def _describe(record: Record) -> str:
         return f"{request} -> failed{reason}"
     has_value = result is not None or operation.name in ("read", "get")
     return f"{request} -> {brief(result, notation, _MAX_VALUE_LENGTH) if has_value else 'ok'}"
-
-
-def diagram_page(judged: Judged, title: str) -> str:
-    """Return an HTML page that draws the history and its evidence."""
-    from autograder.report.diagram import Scene, draw  # slow to import, and rarely needed
-
-    finding, operations = judged.finding, judged.operations
-    if judged.model is not None:
-        operations = list(map(_FileWording(judged).display, operations))
-    timed = any(record.invoked or record.returned for record in judged.recording.records)
-    clock = "times count from the first event" if timed else "times show only the order of events"
-    seen = explanation(judged) if finding.verdict is Verdict.FAIL else finding.sentence
-    scene = Scene(
-        title=title,
-        seen=f"{seen} ({clock})".strip(),
-        verdict=finding.verdict,
-        operations=operations,
-        evidence=[operations[judged.position(each)] for each in judged.evidence],
-        cycle=finding.cycle,
-        errors=ErrorTable("kv") if judged.model and judged.model.doubts else ErrorTable(),
-    )
-    return draw(scene).page()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -118,8 +119,25 @@ def test_json_goes_to_the_output_or_to_a_file(tmp_path: Path) -> None:
     assert json.loads((tmp_path / "report.json").read_bytes()) == report
 
 
+def test_the_page_has_every_counterexample(tmp_path: Path) -> None:
+    second, page = tmp_path / "<b>.jsonl", tmp_path / "page.html"
+    second.write_text(lines(asked("a", "read", at=(0, 1), gives=77)))
+    for _ in range(2):
+        result = check(RIGHT, WRONG, UNUSABLE, second, "--model", "register", "--html", page)
+        assert (result.exit_code, "77" in result.stdout.rpartition(": WRONG")[2]) == (1, False)
+    text = page.read_text(encoding="utf-8")
+    assert re.findall("<details( open)?><summary [^>]*>[^<]*: ([A-Z]+): ", text) == [
+        ("", "RIGHT"),
+        (" open", "WRONG"),
+        ("", "WRONG"),
+    ]
+    assert "a read 77 (line 1), but no client could have written that value" in text
+    assert "nan-time.jsonl: Error: " in text
+    assert "<b>.jsonl" not in text
+
+
 @pytest.mark.parametrize(
-    "words", ["--json A B", "--json A", "A --json A", "A --html A", "A B --html C"]
+    "words", ["--json A B", "--json A", "A --json A", "A --html A", "--html A B B"]
 )
 def test_no_option_overwrites_a_history(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, words: str

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
 from autograder.checkers.histories.judge import judge
-from autograder.cli.check_output import diagram_page, verdict_line
+from autograder.cli.check_output import verdict_line
+from autograder.cli.check_page import draw_history
 
 STORE = b"""\
 {:process 0, :type :invoke, :f :read, :value [:x nil], :node "n1"}
@@ -37,4 +40,4 @@ def test_judged_operations_have_plain_values(data: bytes, model: str, args: obje
     assert args in [each.args for each in judged.operations]
     assert args in [each.args for each in judged.finding.evidence]
     assert verdict_line(judged).startswith("WRONG")
-    assert "<svg" in diagram_page(judged, "title")
+    assert "<svg" in draw_history(judged, Path("history")).html

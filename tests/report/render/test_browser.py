@@ -5,11 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from autograder.base.failure import Failure, Kind
+from autograder.cli import check_page
 from autograder.report.diagram import Scene, draw
 from book.figures.figure_8 import lost_entry
 from tests.report import scenes
@@ -27,6 +29,16 @@ def test_diagram_renders_without_errors(reader: Reader) -> None:
         watched.page.set_viewport_size({"width": 700, "height": 700})
         watched.settle()
         assert watched.rows("evidence") == 4
+
+
+def test_folded_history_is_drawn_when_it_is_opened(reader: Reader) -> None:
+    html = draw(scenes.stale_read()).figure()
+    figures = [check_page.Figure(Path(name), "WRONG", html, is_wrong=True) for name in "ab"]
+    with reader.opens(check_page.page(figures)) as watched:
+        assert watched.page.locator(LIVE).count() == 1
+        watched.page.get_by_text("b: WRONG").click()
+        watched.page.locator(LIVE).nth(1).wait_for()
+        assert watched.rows("evidence") == 8
 
 
 # Returns the class, coordinates and text of every element, for comparing two renderings.

@@ -93,13 +93,22 @@ class Figure {
   }
 }
 
-// Initialize each figure once. If that fails, its static SVG remains.
-for (const figure of document.querySelectorAll("figure.run-picture:not([data-live]):has(> .run-data)")) {
+// If this fails, the figure's static SVG remains.
+/** @param {HTMLElement} figure */
+function initialize(figure) {
   try {
-    new Figure(/** @type {HTMLElement} */ (figure));
+    new Figure(figure);
   } catch (error) {
     figure.removeAttribute("data-live");
     console.error(error);
   }
+}
+
+// A page can fold a hundred histories, so each of them waits until it is opened.
+for (const figure of document.querySelectorAll("figure.run-picture:not([data-live]):has(> .run-data)")) {
+  const start = () => initialize(/** @type {HTMLElement} */ (figure));
+  const fold = figure.closest(".run-main > details:not([open])");
+  if (fold) fold.addEventListener("toggle", start, { once: true });
+  else start();
 }
 connectFrame();
