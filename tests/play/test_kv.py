@@ -109,6 +109,12 @@ def test_only_a_get_confirms_a_key():
     assert is_confirmed(PUT, WAIT, GET) == {True}
 
 
+def test_a_get_of_version_0_confirms_nothing(tmp_path):
+    moves = [(*PUT, 3), WAIT, GET, WAIT]
+    recording = play(LAB, moves, root_of(LAB, "missing_key_is_empty", tmp_path))
+    assert {each.look for each in rows(recording, "keys")["x"]} == {"unconfirmed"}
+
+
 def test_older_keys_are_counted():
     moves = [("put", "c1", key, "a") for key in "vwxyz"]
     assert keys(play(LAB, [*moves, WAIT])).keys() == {"…", "x", "y", "z"}

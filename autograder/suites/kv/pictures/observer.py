@@ -39,7 +39,7 @@ class Observer:
             self.writers[request.key, request.version] = exchange.client
         elif reply.type == "get_ok" and (reply.version > 0 or request.key in self.entries):
             # A wrong server may return version 0 for a key that it does not store.
-            self.entries[request.key] = Entry(reply.value, reply.version, True)
+            self.entries[request.key] = Entry(reply.value, reply.version, reply.version > 0)
         elif reply.code == MISSING and request.type == "get":
             self.entries.pop(request.key, None)
         elif request.type == "put":
