@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 
 from autograder.base.verdict import Verdict
-from autograder.checkers import Model, Operation, check
+from autograder.checkers import Finding, Model, Operation, check
 from autograder.checkers.calls import is_open
 from autograder.checkers.check import split_by_key
 from autograder.checkers.histories.result import Judged
