@@ -60,4 +60,4 @@ def page(figures: Sequence[Figure]) -> str:
     for figure in figures:
         heading = escaped(line(f"{figure.file}: {figure.summary}", MAX_EVIDENCE))
         parts.append(fold(heading, figure.html, figure is shown) or f"<p>{heading}</p>")
-    return document(title, "".join(parts))
+    return document(title, f'<div class="run-histories">{"".join(parts)}</div>')

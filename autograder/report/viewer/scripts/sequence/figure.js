@@ -107,7 +107,7 @@ function initialize(figure) {
 // A page can fold a hundred histories, so each of them waits until it is opened.
 for (const figure of document.querySelectorAll("figure.run-picture:not([data-live]):has(> .run-data)")) {
   const start = () => initialize(/** @type {HTMLElement} */ (figure));
-  const fold = figure.closest(".run-main > details:not([open])");
+  const fold = figure.closest(".run-histories > details:not([open])");
   if (fold) fold.addEventListener("toggle", start, { once: true });
   else start();
 }
