@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import tracemalloc
 
+import msgspec
 import pytest
 
 from autograder.base.verdict import Verdict
 from autograder.checkers import Model, Operation, check
+from autograder.checkers.histories.judge import judge
+from tests.checkers import large
 
 
 def check_stale_read(grow, size, **options):
@@ -58,3 +61,12 @@ def test_a_model_may_fail_in_an_order_that_only_minimizing_tries(error):
 
     finding = check_stale_read(append_in_order, 5)
     assert (finding.verdict, finding.fewest) == (Verdict.FAIL, False)
+
+
+def test_a_stale_read_in_a_long_history_gets_a_minimal_counterexample():
+    fields = ("client", "name", "args", "invoked", "returned", "result")
+    history = large.stale(large.silent(5_000, clients=3), "get")
+    data = msgspec.json.encode([{name: getattr(each, name) for name in fields} for each in history])
+    judged = judge(data, "key-value")
+    assert judged.finding.fewest
+    assert [each.name for each in judged.evidence] == ["put", "put", "get"]

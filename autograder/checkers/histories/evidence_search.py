@@ -22,6 +22,8 @@ from autograder.checkers.transactions.levels import LEVELS
 
 # The states of a register are small, so many more of them are affordable.
 REGISTER_EFFORT = 20 * DEFAULT_EFFORT
+# Each state tries every distinct operation, so even a few suspects cost more in a longer history.
+EFFORT_PER_OPERATION = 100
 MAX_EVIDENCE = 20  # operations; with more, the first impossible completion is shown instead
 NEARBY = 8  # updates that are shown next to that completion
 REGISTERS = (registers.apply, registers.apply_cas, cas_store.apply)
@@ -40,9 +42,11 @@ def with_evidence(judged: Judged, budget: int, effort: int | None = None) -> Jud
     if model.keyed:
         key = finding.evidence[0].args[0]
         operations = [each for each in operations if each.args[0] == key]
+    is_large = not finding.fewest and len(finding.evidence) > MAX_EVIDENCE
     if effort is None:
         effort = REGISTER_EFFORT if model.apply in REGISTERS else DEFAULT_EFFORT
-    is_large = not finding.fewest and len(finding.evidence) > MAX_EVIDENCE
+        if not is_large:
+            effort = max(effort, EFFORT_PER_OPERATION * len(operations))
     first = first_wrong(operations, model, budget) if is_large else None
     if not finding.fewest and effort:
         # Later operations would only make the evidence larger and slower to find.
