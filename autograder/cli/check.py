@@ -129,7 +129,8 @@ class Options:
     "--effort",
     type=click.IntRange(0),
     help="The number of operations to try in the search for a minimal counterexample, which follows the "
-    f"verdict.  [default: {DEFAULT_EFFORT}; {REGISTER_EFFORT} for registers]",
+    "verdict. A long history may get more than the default.  "
+    f"[default: {DEFAULT_EFFORT}; {REGISTER_EFFORT} for registers]",
 )
 def check_command(history: tuple[Path, ...], **given: Any) -> None:
     """Check recorded histories for linearizability or transaction isolation.
@@ -193,7 +194,10 @@ def _check_all(files: tuple[Path, ...], options: Options) -> int:
     if options.json_file is not None:
         options.json_file.write_text(json.dumps(report, indent=2) + "\n", encoding="utf-8")
     if wrong > 1:
-        exits.emit("Only the first wrong history is explained. To see another, check it alone.")
+        advice = "To see another, check it alone."
+        if options.html is not None:
+            advice = f"The others are in {options.html}."
+        exits.emit(f"Only the first wrong history is explained. {advice}")
     if len(files) > 1:
         counts = (f"{verdicts.count(each)} {each}" for each in CODES if each in verdicts)
         exits.emit(f"{len(files)} histories: {', '.join(counts)}")

@@ -125,6 +125,7 @@ def test_the_page_has_every_counterexample(tmp_path: Path) -> None:
     for _ in range(2):
         result = check(RIGHT, WRONG, UNUSABLE, second, "--model", "register", "--html", page)
         assert (result.exit_code, "77" in result.stdout.rpartition(": WRONG")[2]) == (1, False)
+    assert f"The others are in {page}." in result.stdout
     text = page.read_text(encoding="utf-8")
     assert re.findall("<details( open)?><summary [^>]*>[^<]*: ([A-Z]+): ", text) == [
         ("", "RIGHT"),
