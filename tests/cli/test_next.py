@@ -5,10 +5,12 @@ import shutil
 import subprocess
 import sys
 
+import msgspec
 import pytest
 
 from autograder.base.catalog import LABS, REPOSITORY
 from autograder.base.steps import steps_of
+from autograder.grading.progress.memory import Record
 from autograder.report.short_report import count_rows
 from tests.course.fork_server import run_python
 from tests.helpers import write_root
@@ -51,6 +53,11 @@ def replace(file, old, new):
     text = file.read_text()
     assert old in text
     file.write_text(text.replace(old, new))
+
+
+def read_record(lab):
+    """Decode a lab's record, whose bytes vary with the order of its sets."""
+    return msgspec.json.decode((lab / "__pycache__/progress.json").read_bytes(), type=Record)
 
 
 def test_warm_up_comes_first(tmp_path):
@@ -214,11 +221,9 @@ def test_step_without_new_code_is_shown_once_and_a_finished_lab_runs_no_test(tmp
     assert text.startswith("Passes already: step 3 (a slow network).")
     assert "exponential backoff" in text
     assert "of fresh seeds. Grading uses other seeds" in text
-    record = (work / "labs/kv/__pycache__/progress.json").read_bytes()
+    record = read_record(work / "labs/kv")
     assert screen(work, "kv-few", code=0) == text[text.index("Lab 2: Versioned") :]
-    assert (
-        work / "labs/kv/__pycache__/progress.json"
-    ).read_bytes() == record  # it has each test's time
+    assert read_record(work / "labs/kv") == record  # it has each test's time
 
 
 @pytest.mark.nightly
