@@ -14,7 +14,8 @@ this one waits for:
 
 The last two kinds of wait depend on a choice: one writer of a key was scheduled before another. If the
 waits form a cycle, one of its choices must be reversed. The search tries each, and when all fail it jumps
-back to the latest reversal that was involved (conflict-directed backjumping, Prosser 1993).
+back to the latest reversal that was involved (conflict-directed backjumping, Prosser 1993). It also remembers
+why that reversal failed, and does not try it again while the same reasons hold (nogood learning).
 """
 
 from __future__ import annotations
@@ -59,7 +60,7 @@ class _Wait(NamedTuple):
 
     step: int
     choice: Choice | None = None
-    reversal: int | None = None  # a position in `_Search._reversals`
+    reversal: Choice | None = None
     reader: int | None = None  # the transaction whose list shows this order
 
 
@@ -72,9 +73,8 @@ class _Conflict:
     """
 
     choices: list[Choice]
-    reversals: set[int]
+    reversals: set[Choice]
     transactions: set[int]
-    step: int = -1  # the step that got an extra wait when a choice was reversed
 
 
 def find_witness(history: Iterable[Operation], level: Level, appends: bool, budget: int) -> Witness:
@@ -143,7 +143,10 @@ class _Search:
         self._positions: dict[int, int] = {}
         self._committed: dict[Any, list[int]] = defaultdict(list)  # writers, by key
         self._running: dict[Any, int] = {}  # the started but uncommitted writer of each key
-        self._reversals: list[_Conflict] = []
+        # The reversals in force, oldest first, each with the conflict that prompted it.
+        self._reversals: dict[Choice, _Conflict] = {}
+        # The latest dead end to which the reversal of each choice has led.
+        self._refuted: dict[Choice, _Conflict] = {}
         self.undone = 0
 
     def _start(self, number: int) -> int:
@@ -177,10 +180,12 @@ class _Search:
             if conflict is None:
                 self._cursor += 1
                 continue
+            self._drop_refuted_choices(conflict)
             while not conflict.choices:
                 if not conflict.reversals:
                     return Verdict.FAIL, sorted(conflict.transactions)
                 conflict = self._jump_back(conflict)
+                self._drop_refuted_choices(conflict)
             if self.undone >= budget:
                 return Verdict.UNKNOWN, []
             self._reverse(conflict)
@@ -269,27 +274,37 @@ class _Search:
             | {first for first, _ in choices},
         )
 
+    def _drop_refuted_choices(self, conflict: _Conflict) -> None:
+        """Replace the next choices, if reversing them is known to fail, by the reasons for that failure."""
+        while conflict.choices:
+            failed = self._refuted.get(conflict.choices[-1])
+            if failed is None or not failed.reversals <= self._reversals.keys():
+                return
+            conflict.choices.pop()
+            conflict.reversals |= failed.reversals
+            conflict.transactions |= failed.transactions
+
     def _reverse(self, conflict: _Conflict) -> None:
         """Try the opposite order for the conflict's next pair of writers, and undo the affected steps."""
-        first, second = conflict.choices.pop()
-        conflict.step = self._start(first)
-        self._waits[conflict.step].append(_Wait(2 * second + 1, reversal=len(self._reversals)))
-        self._reversals.append(conflict)
-        while conflict.step in self._positions:
+        first, second = choice = conflict.choices[-1]
+        start = self._start(first)
+        self._waits[start].append(_Wait(2 * second + 1, reversal=choice))
+        self._reversals[choice] = conflict
+        while start in self._positions:
             self._undo()
 
     def _jump_back(self, failed: _Conflict) -> _Conflict:
-        """Backtrack to the latest reversal that `failed` depends on, and retract it.
+        """Backtrack to the latest reversal that `failed` depends on, and record it as refuted.
 
         Returns the conflict that prompted that reversal, so that its other choices can be tried.
         """
-        latest = max(failed.reversals)
-        conflict = self._reversals[latest]
-        while len(self._reversals) > latest:
-            self._waits[self._reversals.pop().step].pop()
-        conflict.reversals |= failed.reversals - {latest}
-        conflict.transactions |= failed.transactions
-        return conflict
+        while True:
+            choice, conflict = self._reversals.popitem()
+            self._waits[self._start(choice[0])].pop()
+            if choice in failed.reversals:
+                failed.reversals.remove(choice)
+                self._refuted[choice] = failed
+                return conflict
 
 
 def _completion(transaction: Transaction) -> tuple[bool, int]:

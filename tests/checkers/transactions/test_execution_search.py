@@ -91,3 +91,9 @@ def test_the_appends_of_one_transaction_keep_their_order() -> None:
 def test_long_valid_histories_fit_the_budget(model: str, appends: bool) -> None:
     history = serial(Random(1), 1_000, 10, appends, 10)
     assert verdicts(history, model, appends) == (True, True)
+
+
+def test_a_refuted_order_of_writes_is_not_searched_again() -> None:
+    history = serial(Random(3), 3_000, 30, appends=False)
+    finding, _ = find_witness(history, LEVELS["snapshot-isolation"], False, 10 * len(history))
+    assert finding.verdict is Verdict.PASS
