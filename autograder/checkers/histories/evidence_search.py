@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import heapq
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -13,6 +13,7 @@ from autograder.base.verdict import Verdict
 from autograder.checkers import Finding, Model, Operation, check
 from autograder.checkers.calls import is_open
 from autograder.checkers.check import split_by_key
+from autograder.checkers.histories.first_wrong import first_wrong, prefix
 from autograder.checkers.histories.result import Judged
 from autograder.checkers.minimize import DEFAULT_EFFORT
 from autograder.checkers.models import cas_store, registers
@@ -71,7 +72,7 @@ def _counterexample(
     """Return a minimized counterexample in the history as it was known at time `end`, if given."""
     known = operations = [each for each in operations if end is None or each.invoked <= end]
     if end is not None:  # a slow read may have seen a write that is left out
-        known = list(_prefix((end, len(operations)), operations))
+        known = prefix(operations, (end, len(operations)))
     finding = check(known, model, budget, effort)
     originals = {id(copy): each for copy, each in zip(known, operations, strict=True)}
     evidence = tuple(originals[id(each)] for each in finding.evidence)
@@ -92,33 +93,6 @@ def _without_later_operations(
         return finding
     shorter = _counterexample(operations, end, model, budget, effort)
     return shorter if shorter and 1 < len(shorter.evidence) < len(finding.evidence) else finding
-
-
-def first_wrong(operations: Sequence[Operation], model: Model, budget: int) -> Operation | None:
-    """Return the first operation whose response makes the history non-linearizable.
-
-    Bisects over prefixes of the history. Returns None if a check runs out of budget.
-    """
-    ends = sorted(
-        (each.returned, n) for n, each in enumerate(operations) if each.returned is not None
-    )
-    low, high = 0, len(ends) - 1
-    while low < high:
-        middle = (low + high) // 2
-        verdict = check(_prefix(ends[middle], operations), model, budget, 0).verdict
-        if verdict is Verdict.UNKNOWN:
-            return None
-        low, high = (low, middle) if verdict is Verdict.FAIL else (middle + 1, high)
-    return operations[ends[low][1]]
-
-
-def _prefix(end: tuple[int, int], operations: Sequence[Operation]) -> Iterator[Operation]:
-    """Yield the history as it was known at `end`, which is a return time and an index."""
-    for n, each in enumerate(operations):
-        if each.returned is not None and (each.returned, n) <= end:
-            yield each
-        elif each.invoked <= end[0]:
-            yield msgspec.structs.replace(each, returned=None, result=None, error=None)
 
 
 def _nearby_updates(

@@ -14,12 +14,7 @@ from autograder.checkers import Finding, InvalidHistory, Model, Operation, check
 from autograder.checkers.check import DEFAULT_BUDGET
 from autograder.checkers.histories.adapters import adapt
 from autograder.checkers.histories.entries import BadHistory
-from autograder.checkers.histories.evidence_search import (
-    first_wrong,
-    order,
-    with_evidence,
-    with_order,
-)
+from autograder.checkers.histories.evidence_search import with_evidence, with_order
 from autograder.checkers.histories.models import TRANSACTIONS, Initial, model_named
 from autograder.checkers.histories.operations import read_recording
 from autograder.checkers.histories.parsing import parse_entries
@@ -28,7 +23,7 @@ from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.steps import TXN
 from autograder.checkers.model import VARIADIC
 
-__all__ = ["Judged", "decide", "first_wrong", "judge", "order"]
+__all__ = ["Judged", "decide", "judge"]
 
 
 def judge(

@@ -14,8 +14,8 @@ this one waits for:
 
 The last two kinds of wait depend on a choice: one writer of a key was scheduled before another. If the
 waits form a cycle, one of its choices must be reversed. The search tries each, and when all fail it jumps
-back to the latest reversal that was involved (conflict-directed backjumping, Prosser 1993). It also remembers
-why that reversal failed, and does not try it again while the same reasons hold (nogood learning).
+back to the latest reversal that was involved (conflict-directed backjumping, Prosser 1993). It also
+remembers why that reversal failed, and does not try it again while the same reasons hold (nogood learning).
 """
 
 from __future__ import annotations
