@@ -22,7 +22,7 @@ _STYLES = {True: "bold green", False: "bold red"}  # by the value of `valid`
 _VERDICT_WORDS = {True: "valid", False: "INVALID"}
 _MAX_VALUE_CHARS = 300
 _MAX_EVIDENCE = 8  # operations
-_FAULT_NOUNS = {"power": "power cut"}  # for faults whose option name is not a suitable noun
+_FAULT_NOUNS = {"partition": "partition", "kill": "kill", "pause": "pause", "power": "power cut"}
 
 
 def headline(result: Mapping[str, Any]) -> str:
@@ -73,7 +73,7 @@ def summarize_faults(result: Mapping[str, Any]) -> str:
     """Summarize the faults for the verdict line, such as `; 1 partition, overlapping 14 operations`."""
     overlaps = {name: counted(number, "operation") for name, number in result["met"].items()}
     parts = (
-        f"{counted(times, _FAULT_NOUNS.get(name, name))}, overlapping {overlaps[name]}"
+        f"{counted(times, _FAULT_NOUNS.get(name, f'{name} fault'))}, overlapping {overlaps[name]}"
         for name, times in result["faults"].items()
     )
     return "".join(f"; {part}" for part in parts)

@@ -282,7 +282,8 @@ def test_valid_run_summarizes_its_faults() -> None:
 
 
 def test_fault_summary_uses_plurals(snapshot: SnapshotAssertion) -> None:
-    result = {"faults": {"kill": 1, "power": 2}, "met": {"kill": 1, "power": 1_200}}
+    faults = {"kill": 1, "power": 2, "loss": 3}
+    result = {"faults": faults, "met": {"kill": 1, "power": 1_200, "loss": 2}}
     assert summarize_faults(result) == snapshot
 
 
