@@ -206,6 +206,11 @@ class Trace:
         """Return the number of events of a kind."""
         return sum(event.kind == kind for event in self.events)
 
+    def sent_bytes(self) -> int:
+        """Return the total size of the messages."""
+        sent = (event.message for event in self.events if event.kind == "send")
+        return sum(len(each.line) for each in sent if each)
+
     def lines(self) -> list[bytes]:
         """Return the trace as JSON lines. A message's content appears only in its `send` event."""
         return [encode(event) for event in self.events]

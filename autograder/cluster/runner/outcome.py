@@ -92,8 +92,7 @@ class Outcome:
     @property
     def length(self) -> int:
         """The number of events, in which a large message of the trace counts several times."""
-        sent = (event.message for event in self.trace.events if event.kind == "send")
-        return self.events + sum(len(each.line) for each in sent if each) // _BYTES_PER_EVENT
+        return self.events + self.trace.sent_bytes() // _BYTES_PER_EVENT
 
     def without_trace(self) -> Outcome:
         """Return a copy without the trace, history and evidence, to save memory."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import glob
 import os
 import time
@@ -46,6 +47,7 @@ from labs.node.hosts.preload import ProvidedFiles
 _SLOW_FAILURE = 2.0  # real seconds
 _LONG_FAILURE = 50_000  # events, which take about as long
 _LONG_UNSAFE = 10_000  # events; after a safety failure, another seed can only give a shorter report
+_GARBAGE_BYTES = 10 << 20  # in the messages of finished runs
 
 
 _WALL_HOSTS: dict[str, Callable[[WallEngine], Host]] = {
@@ -76,6 +78,7 @@ class Runner:
         self._folder = RunnerDirectory()
         self._processor = processor
         self._processors: set[int] | None = None  # the CPU affinity before pinning
+        self._garbage = 0  # the bytes that finished runs have sent since the last collection
 
     def run(self, test: Test, run_seeds: list[int]) -> list[Outcome]:
         """Run a test with each seed, stopping early after a slow failure or at an unfinished stub.
@@ -84,11 +87,10 @@ class Runner:
         """
         outcomes: list[Outcome] = []
         for seed in run_seeds:
-            outcome = self.run_once(test, seed)
-            outcomes.append(outcome)
+            outcomes.append(self.run_once(test, seed))
             reported = shortest_failure(outcomes)
             outcomes = [other if other is reported else other.without_trace() for other in outcomes]
-            if _skips_other_seeds(outcome):
+            if _skips_other_seeds(outcomes[-1]):
                 break
         return outcomes
 
@@ -233,6 +235,7 @@ class Runner:
         states: StateLog | None,
     ) -> tuple[Outcome, Trouble]:
         """Run one variant in a new cluster and a directory that is removed afterwards."""
+        self._free_finished_runs()
         started = time.perf_counter()
         if chance is not None:
             chance.reset(seed)
@@ -256,6 +259,7 @@ class Runner:
             finally:
                 cluster.states = None  # the end of the test is not a crash
                 cluster.close()
+        self._garbage += cluster.trace.sent_bytes()
         engine = cluster.engine
         real = time.perf_counter() - started
         trouble.interruption = trouble.interruption or ending.interruption
@@ -284,6 +288,12 @@ class Runner:
             loaded_files=frozenset(cluster.loaded_files.intersection(cluster.own)),
         )
         return outcome, trouble
+
+    def _free_finished_runs(self) -> None:
+        """Collect large clusters, which are cycles. Python would wait, because it counts only objects."""
+        if self._garbage > _GARBAGE_BYTES:
+            gc.collect()
+            self._garbage = 0
 
     def cluster(
         self, seed: int, folder: Path, root: Path | None = None, chance: FaultReplay | None = None
