@@ -39,7 +39,8 @@ from labs.node.hosts.standalone_base import explain
     "--storage",
     metavar="memory|file|lmdb|FILE.py:Class",
     help="The storage backend. Default: file with --folder. Otherwise none; kv/server.py keeps the "
-    "entries in memory.",
+    "entries in memory. The file backend rewrites all entries at every put, so use lmdb for more than "
+    "about a thousand.",
 )
 @click.option("--folder", type=FOLDER, help="The directory in which to store the entries.")
 @click.option(
