@@ -15,6 +15,7 @@ import msgspec
 from autograder.base.catalog import Lab, LabError
 
 STEPS_FILE = "steps.json"  # in each built-in lab's directory
+HARDENING = "hardening"  # the name of the last, optional step, and of its part for `check`
 Mode = Literal["guided", "design"]
 MODES: tuple[Mode, ...] = get_args(Mode)
 _PART = re.compile(r"\d+(?:[A-Z](?=\.))?")

@@ -3,9 +3,15 @@
 A rule opens with its main requirement. Its *clauses* follow, as a list of special cases with bold titles:
 
     6. **Persistence.** Any state that a message depends on must be on disk before the message is sent.
-       - **Full disk.** If the disk is full, ...
+       - **Slow disk.** If a write takes long, ...
 
-The table of budgets assigns each row to a rule, as in `| 6 |`, or to a clause, as in `| 6 (Full disk) |`.
+The table of budgets assigns each row to a rule, as in `| 6 |`, or to a clause, as in `| 6 (Slow disk) |`.
+
+A clause that only the hardening step needs is in the handout's last section, with its own limits:
+
+    ## Hardening
+
+    - **Full disk** (rule 6). If the disk is full, ...
 """
 
 from __future__ import annotations
@@ -19,6 +25,7 @@ from typing import NamedTuple
 from autograder.cluster.runner.decorators import RULES, Citation
 
 HINTS_FILE = "HINTS.md"  # in each lab's directory
+HARDENING_SECTION = "Hardening"
 # A fenced block of Markdown. The placeholder takes the characters that may form a fence.
 FENCE = (
     r"^(?P<fence>(?P<mark>[%s])(?P=mark){2,}+)(?P<info>.*)\n"
@@ -30,6 +37,7 @@ _ITEM = re.compile(r"^(\d+)\. (.*)((?:\n+ .*|\n(?!\d+\. ).+)*)", re.MULTILINE)
 _BUDGET = re.compile(r"^\| (\d+)(?: \(([^|()\n]+)\))? (\|.*)", re.MULTILINE)
 _BUDGET_HEADER = "| budget | limit |\n|---|---|\n"
 _CLAUSE = re.compile(r"^- \*\*([^*\n]+?)\.\*\*.*(?:\n+ .*)*", re.MULTILINE)
+_HARDENING_CLAUSE = re.compile(r"^- \*\*([^*\n]+)\*\* \(rule (\d+)\)\..*(?:\n+ .*)*", re.MULTILINE)
 _NAME = re.compile(r"\*\*(.+?)\*\*", re.DOTALL)
 
 
@@ -71,6 +79,12 @@ class Rule(NamedTuple):
 
         first, rest = [opening, *text_of({"", *shown})], text_of(clauses.keys() - {*shown})
         return "\n\n".join(first), "\n\n".join(rest)
+
+
+def hardening_clauses(handout: str) -> dict[tuple[int, str], str]:
+    """Return the list item of each hardening clause, by its rule's number and its title."""
+    section = handout.partition(f"\n## {HARDENING_SECTION}\n")[2]
+    return {(int(each[2]), each[1]): each[0] for each in _HARDENING_CLAUSE.finditer(section)}
 
 
 def own_hints(text: str) -> list[tuple[str, str]]:

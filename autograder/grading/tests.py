@@ -18,6 +18,7 @@ from autograder.cluster.runner.decorators import (
     ON_OWN_LAYERS,
     citations_of,
     declares,
+    is_hardening,
     is_optional,
     original_name,
     points_of,
@@ -41,6 +42,11 @@ class ListedTest(NamedTuple):
     def counts(self) -> bool:
         """Whether the test affects the grade: it is not optional, or a course has given it points."""
         return self.points > 0 or not is_optional(self.function)
+
+    @property
+    def is_hardening(self) -> bool:
+        """Whether the test belongs to the hardening step, with or without points."""
+        return is_hardening(self.function)
 
 
 def list_tests(lab: Lab, optional: bool = False) -> list[ListedTest]:

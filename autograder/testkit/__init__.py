@@ -20,6 +20,7 @@ from autograder.cluster.runner.deadlines import within
 from autograder.cluster.runner.decorators import (
     enforces,
     fallback,
+    hardening,
     optional,
     points,
     points_of,
@@ -103,6 +104,7 @@ __all__ = [
     "drive",
     "enforces",
     "fallback",
+    "hardening",
     "is_reply",
     "is_request",
     "no_faults",

@@ -12,7 +12,7 @@ import pytest
 
 from autograder.base.catalog import LABS
 from autograder.base.main_path import MAIN_LABS
-from autograder.base.steps import Step, steps_named, steps_of
+from autograder.base.steps import HARDENING, Step, steps_named, steps_of
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
 from autograder.grading.progress.checklist import checklist_of
 from autograder.grading.tests import OWN_LAYERS
@@ -79,7 +79,8 @@ def test_every_step_has_a_program_and_mistakes_for_its_own_check(lab: str) -> No
         assert file.mistakes, case
         for name, mistake in file.mistakes.items():
             assert mistake.caught_by in STEPS[case].tests, f"{case}/{name}"
-            assert mistake.caught_by in required, f"{case}/{name} fails only an optional test"
+            is_optional = mistake.caught_by not in required
+            assert is_optional == (STEPS[case].name == HARDENING), f"{case}/{name}"
 
 
 @pytest.mark.slow

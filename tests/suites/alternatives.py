@@ -3,6 +3,9 @@
 They are model-written, and push the handouts' rules to their limits: they are as slow as allowed, or
 send as few or as many messages as allowed. A solution has all the files of a lab, or only some if each
 file has its own tests, as in `gossip`.
+
+Each main lab also has a solution that was written from the paper and the chapter, without the handout's
+special cases. It must pass the tests with points.
 """
 
 from __future__ import annotations
@@ -17,6 +20,7 @@ from autograder.cluster.runner.decorators import original_name
 from autograder.grading import tests as suites
 
 DESIGNS = Path(__file__).parent / "designs"
+BY_THE_PAPER = "_by_the_paper"  # ends the name of a solution without any hardening
 _INCOMPLETE = {"elections_alone"}  # partial solutions, which other tests use
 
 
@@ -28,7 +32,8 @@ def _required_tests(root: Path, lab: Lab) -> Iterator[suites.ListedTest]:
         if whole or path.stem in modules:
             tests = suites.tests_in(suites.module_of(lab, path.stem), optional=True)
             # `stacks.py` has the tests that need the labs below.
-            yield from (test for test in tests if original_name(test.name) == test.name)
+            tests = (test for test in tests if original_name(test.name) == test.name)
+            yield from (test for test in tests if test.counts or not root.name.endswith(BY_THE_PAPER))
 
 
 TRIALS = {

@@ -12,7 +12,7 @@ from autograder.base.catalog import GIVEN, LABS
 from autograder.base.main_path import MAIN_LABS
 from autograder.cluster.runner.decorators import RULES, citations_of
 from autograder.grading import tests
-from autograder.grading.handout_rules import rules_in, with_budgets
+from autograder.grading.handout_rules import hardening_clauses, rules_in, with_budgets
 from autograder.testing import Requirement, suite_of
 
 ROW = re.compile(r"^\| `(test_\w+)\.py`: .+ \| (\d+) \|$", re.MULTILINE)
@@ -61,7 +61,7 @@ def numbered_rules(lab: str) -> dict[str, set[int]]:
 @pytest.mark.parametrize("lab", LABS)
 def test_every_test_cites_rules_that_exist(lab: str) -> None:
     sections = numbered_rules(lab)
-    for name, test in suite_of(lab).items():
+    for name, test in suite_of(lab, optional=True).items():
         assert citations_of(test), f"{name} needs @enforces"
         for citation in citations_of(test):
             assert citation.section in sections, f"{name} cites {citation}"
@@ -120,7 +120,8 @@ def test_requirements_and_budgets_name_clauses_of_their_rules(lab: str) -> None:
         assert {title for title, _ in rule.budgets} <= {"", *rule.clauses}, rule.label
     for name, each in vars(import_module(f"autograder.suites.{lab}.requirements")).items():
         if isinstance(each, Requirement) and each.clause and each.rule and each.rule.lab == lab:
-            assert each.clause in rules[each.rule.number].clauses, name
+            is_hardening = (each.rule.number, each.clause) in hardening_clauses(handout(lab))
+            assert is_hardening or each.clause in rules[each.rule.number].clauses, name
 
 
 def test_budgets_only_add_lines_to_a_random_handout() -> None:

@@ -1,4 +1,4 @@
-"""Each suite lists all of its modules and is worth 100 points. Only advice is tested for free."""
+"""Each suite lists all of its modules and is worth 100 points. Hardening is tested for free."""
 
 from __future__ import annotations
 
@@ -7,8 +7,9 @@ import re
 import pytest
 
 from autograder.base.catalog import LABS, SUITES
-from autograder.base.steps import steps_of
-from autograder.cluster.runner.decorators import original_name
+from autograder.base.steps import HARDENING, steps_of
+from autograder.cluster.runner.decorators import hardening_points, original_name
+from autograder.grading.handout_rules import HARDENING_SECTION
 from autograder.grading.tests import OWN_LAYERS, all_tests, list_tests
 from tests.suites.test_handouts import handout
 
@@ -28,18 +29,27 @@ def test_a_suite_lists_all_of_its_modules(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", LABS)
-def test_a_test_without_points_checks_only_advice_or_an_earlier_lab(name: str) -> None:
-    items = re.split(r"\n\n|\n *(?:-|\d+\.) ", handout(name))
-    for test in all_tests(LABS[name]):
-        if not test.counts and original_name(test.name) == test.name:
-            texts = " ".join(item for item in items if f"`{test.name}`" in item)
-            assert set(re.findall(r"\b(?:must|should)\b", texts)) == {"should"}, (
-                f"{test.name} needs points, or a clause that names it and has a *should* but no *must*"
-            )
+def test_a_test_without_points_is_hardening_or_checks_an_earlier_lab(name: str) -> None:
+    free = [test for test in all_tests(LABS[name]) if not test.counts]
+    for test in free:
+        assert hardening_points(test.function) > 0 or original_name(test.name) != test.name
+    assert all(test.promise.endswith(".") for test in free if test.is_hardening)
+
+
+@pytest.mark.parametrize("name", LABS)
+def test_hardening_is_the_last_step_and_the_last_section(name: str) -> None:
+    hardening = {test.name for test in all_tests(LABS[name]) if test.is_hardening}
+    *earlier, last = steps_of(LABS[name])
+    last_section = re.findall(r"^## (.*)", handout(name), re.MULTILINE)[-1]
+
+    assert (last_section == HARDENING_SECTION) == bool(hardening)
+    assert hardening == (set(last.tests) if last.name == HARDENING else set())
+    for step in earlier:
+        assert hardening.isdisjoint(step.tests), step.name
 
 
 @pytest.mark.parametrize("name", LABS)
 def test_every_step_has_a_test_with_points(name: str) -> None:
     counted = {test.name for test in list_tests(LABS[name])}
-    free = [step.name for step in steps_of(LABS[name]) if counted.isdisjoint(step.tests)]
-    assert free in ([], [OWN_LAYERS])
+    free = {step.name for step in steps_of(LABS[name]) if counted.isdisjoint(step.tests)}
+    assert free <= {OWN_LAYERS, HARDENING}

@@ -25,7 +25,7 @@ def test_each_rule_is_in_the_handout(lab):
 
 @by_lab
 def test_each_rule_has_a_test(lab):
-    cited = [each for test in suite_of(lab).values() for each in citations_of(test)]
+    cited = [each for test in suite_of(lab, optional=True).values() for each in citations_of(test)]
     for rule in LABS[lab].rules:
         in_section = [each for each in cited if each.section == rule.section]
         assert any(not each.rules or rule.number in each.rules for each in in_section), rule

@@ -61,6 +61,32 @@ def is_optional(test: Callable[..., Any]) -> bool:
     return bool(getattr(test, "optional", False))
 
 
+def hardening(worth: int) -> Callable[[TestT], TestT]:
+    """Mark an optional test of a case beyond the lab's paper and chapter, such as a full disk.
+
+    Use it instead of `@points`. Reports sum up all such tests in one line.
+
+    Args:
+        worth: The test's points in a course that sets `hardening = true`.
+    """
+
+    def decorate(test: TestT) -> TestT:
+        vars(test).update(hardening_points=worth)
+        return optional(test)
+
+    return decorate
+
+
+def hardening_points(test: Callable[..., Any]) -> int:
+    """Return the points that a course can switch on for a test, or 0 if it has no `@hardening`."""
+    return int(getattr(test, "hardening_points", 0))
+
+
+def is_hardening(test: Callable[..., Any]) -> bool:
+    """Return whether a test has `@hardening`."""
+    return hasattr(test, "hardening_points")
+
+
 def original_name(name: str) -> str:
     """Return the name of the test that an optional test repeats, or else `name` itself."""
     return name.removesuffix(WITHOUT_FALLBACK).removesuffix(ON_OWN_LAYERS)

@@ -21,7 +21,7 @@ from autograder.course.settings.renamed_tests import current_name
 from autograder.grading import instructor_tests
 from autograder.grading.tests import all_tests, tests_by_module, tests_in
 
-_GRADED = re.compile(rb"^@(?:\w+\.)*(?:points|optional)\b", re.MULTILINE)
+_GRADED = re.compile(rb"^@(?:\w+\.)*(?:points|optional|hardening)\b", re.MULTILINE)
 
 
 def check_name(

@@ -22,7 +22,7 @@ from typing import Any
 
 from autograder.base.catalog import BUILT_IN, REPOSITORY, Lab, given_file
 from autograder.base.main_path import MAIN_LABS
-from autograder.base.steps import STEPS_FILE, encode_steps
+from autograder.base.steps import HARDENING, STEPS_FILE, encode_steps
 from autograder.course.stubs.excerpts import (
     bold_headings,
     design_notes,
@@ -319,7 +319,7 @@ def _checked_module(lab: Lab, source: str) -> str | None:
     """Return the test module of a cell such as `check("kv", "losses")`, or None for other cells."""
     match check_call(source):
         case ast.Call(_, [_, ast.Constant(str(part))]):
-            if part == OWN_LAYERS:
+            if part in (OWN_LAYERS, HARDENING):
                 return None
             module = f"test_{part!s}"
             if module not in [path.stem for path in lab.suite]:

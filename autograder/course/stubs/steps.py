@@ -20,14 +20,14 @@ from pathlib import Path
 
 from autograder.base.catalog import Lab
 from autograder.base.main_path import WARM_UP, WARM_UP_PAGE
-from autograder.base.steps import Step
-from autograder.cluster.runner.decorators import citations_of
+from autograder.base.steps import HARDENING, Step
+from autograder.cluster.runner.decorators import Citation, citations_of
 from autograder.course.stubs.excerpts import select_clauses, select_rules, split_rule
 from autograder.course.stubs.guidance import APPROACH_TITLES, place_for_approach
 from autograder.course.stubs.markers import StubsError
 from autograder.course.stubs.myst import BOOK_ONLY_TAG, PageCell, without_references
 from autograder.course.stubs.tasks import files_named, paragraphs_in
-from autograder.grading.handout_rules import FENCE_OR_HEADING, Rule, rules_in
+from autograder.grading.handout_rules import FENCE_OR_HEADING, HARDENING_SECTION, Rule, rules_in
 from autograder.grading.notebook.runner import SelectionError, select_tests
 from autograder.grading.progress.unwritten import stubs_in
 from autograder.grading.tests import ListedTest, all_tests
@@ -120,6 +120,8 @@ def _steps_among(sections: Sequence[Section], lab: Lab, rules: Sequence[Rule]) -
     steps = [section for section in sections if section.tests]
     for step in steps:
         citations = {each for test in step.tests for each in citations_of(test.function)}
+        if step.name == HARDENING:  # its tests cite core rules, whose extra cases are in one section
+            citations = {Citation(HARDENING_SECTION, ())}
         step.rules = [rule for rule in rules if any(map(rule.is_cited_by, citations))]
         if [each.name for each in steps].count(step.name) > 1:
             raise StubsError(f"several steps of {lab.name} have the name {step.name!r}.")
@@ -273,7 +275,7 @@ def _add_check(step: Section, lab: Lab, checked_lab: str, part: str, names: list
     except SelectionError as error:
         raise StubsError(str(error)) from None
     step.tests += [test for module in modules.values() for test in module]
-    step.name = step.name or part or names[0]
+    step.name = HARDENING if part == HARDENING else step.name or part or names[0]
 
 
 def render_help(step: Section) -> Iterator[tuple[str, str]]:

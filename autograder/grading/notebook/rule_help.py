@@ -8,7 +8,12 @@ from __future__ import annotations
 from autograder.base.catalog import LABS, given_file
 from autograder.base.failure import INVARIANTS, Rule
 from autograder.base.steps import steps_of
-from autograder.grading.handout_rules import rules_in
+from autograder.grading.handout_rules import (
+    HARDENING_SECTION,
+    hardening_clauses,
+    rule_label,
+    rules_in,
+)
 from autograder.grading.notebook.events import Help
 
 
@@ -19,7 +24,11 @@ def find_help(lab: str, test: str, rule: Rule | None, clause: str = "") -> Help 
     """
     if rule is None:
         return None
-    for part in rules_in(_read(rule.lab, "README.md")):
+    handout = _read(rule.lab, "README.md")
+    if rule.lab == lab and (text := hardening_clauses(handout).get((rule.number, clause))):
+        label = rule_label(HARDENING_SECTION)
+        return Help(label, text, _find_step(lab, test, label))
+    for part in rules_in(handout):
         if (part.section, part.number or 0) == (rule.section, rule.number):
             text = part.split([clause])[0] if clause in part.clauses else part.text
             if rule.lab != lab:

@@ -12,7 +12,7 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from difflib import get_close_matches
@@ -25,6 +25,7 @@ import pytest
 from autograder.base.catalog import LABS, Lab
 from autograder.base.own_labs import register
 from autograder.base.steps import steps_of
+from autograder.base.steps import HARDENING
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
@@ -96,14 +97,26 @@ def _select(lab: Lab, part: str, names: Sequence[str]) -> dict[Path, list[Listed
         return {path: tests for path, tests in modules.items() if path not in lab.suite}
     for path, tests in modules.items():
         if path.stem in (part, f"test_{part}"):
-            return {path: tests}
+            return {path: _without_free_hardening(tests) or tests}
+    if part == HARDENING and (matches := _matching(modules, lambda test: test.is_hardening)):
+        return matches
     substring = part.replace(" ", "_")
-    matches = {
-        path: [test for test in tests if substring in test.name] for path, tests in modules.items()
-    }
-    if not any(matches.values()):
+    matches = _matching(modules, lambda test: substring in test.name)
+    if not matches:
         parts = ", ".join(path.stem.removeprefix("test_") for path in modules)
         raise SelectionError(f"{lab.name} has no tests that match {part!r}. Its parts are {parts}.")
+    return matches
+
+
+def _without_free_hardening(tests: list[ListedTest]) -> list[ListedTest]:
+    """Leave a module's hardening tests to their own step, unless the course has given them points."""
+    return [test for test in tests if test.counts or not test.is_hardening]
+
+
+def _matching(
+    modules: dict[Path, list[ListedTest]], is_wanted: Callable[[ListedTest], bool]
+) -> dict[Path, list[ListedTest]]:
+    matches = {path: [*filter(is_wanted, tests)] for path, tests in modules.items()}
     return {path: tests for path, tests in matches.items() if tests}
 
 
@@ -115,10 +128,7 @@ def _select_by_name(
         if name not in known:
             hint = "".join(f" Did you mean {each!r}?" for each in get_close_matches(name, known, 1))
             raise SelectionError(f"{lab.name} has no test named {name!r}.{hint}")
-    matches = {
-        path: [each for each in tests if each.name in names] for path, tests in modules.items()
-    }
-    return {path: tests for path, tests in matches.items() if tests}
+    return _matching(modules, lambda test: test.name in names)
 
 
 def _cannot_run(test: ListedTest) -> bool:
