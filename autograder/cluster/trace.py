@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.base.error_codes import ErrorTable
+from autograder.base.failure import Failure
 from autograder.base.wording import format_call
 from autograder.cluster.crash_points import FileAccess
 
@@ -154,8 +155,9 @@ class Trace:
         attribute: A function of a run's error and its message, which returns a new message.
         injected: The faults that have no event of their own; see `Cluster.injected`.
         faults_since: The time before which faults no longer matter, because the test has started over.
-        diagnoses: Functions that receive the error of a failed run, and may return a `Violation`
-            to report instead: the earlier mistake that caused it. They cannot change a verdict.
+        symptoms: The record of the lab's requirement for each symptom that a shared check can observe.
+        diagnoses: Functions that receive the error of a failed run, and may return a `Violation` with
+            a better message, blame or events. They cannot change its rule, its kind or the verdict.
         script: The steps of the current generated scenario, in words.
         final_checks: Functions that run after a test has returned; see `verify_at_end`.
         excuse: A function that receives the error of an audit, and returns whether the test continues.
@@ -172,6 +174,7 @@ class Trace:
         self.attribute: Callable[[Exception, str], str] | None = None
         self.injected: list[Event] = []
         self.faults_since = 0
+        self.symptoms: dict[enum.Enum, Failure] = {}
         self.diagnoses: list[Callable[[Exception], Exception | None]] = []
         self.script: list[str] = []
         self.final_checks: list[Callable[[], Awaitable[None]]] = []

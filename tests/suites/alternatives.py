@@ -33,7 +33,9 @@ def _required_tests(root: Path, lab: Lab) -> Iterator[suites.ListedTest]:
             tests = suites.tests_in(suites.module_of(lab, path.stem), optional=True)
             # `stacks.py` has the tests that need the labs below.
             tests = (test for test in tests if original_name(test.name) == test.name)
-            yield from (test for test in tests if test.counts or not root.name.endswith(BY_THE_PAPER))
+            yield from (
+                test for test in tests if test.counts or not root.name.endswith(BY_THE_PAPER)
+            )
 
 
 TRIALS = {

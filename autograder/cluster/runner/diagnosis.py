@@ -42,9 +42,15 @@ _NO_ERROR = "The program raises no unexpected exception, and stays within the li
 
 
 def diagnose(cluster: Cluster, error: Exception, symptom: Exception | None = None) -> Failure:
-    """Return the complete record of the error that ended a run, or of the cause of a `symptom`."""
-    failure = _with_exception(cluster, error, _base_record(error))
-    if failure.kind is not Kind.UNCLASSIFIED:
+    """Return the complete record of the error that ended a run, or of the cause of a `symptom`.
+
+    A cause supplies only the blame and the events. The rule and the kind decide a score, so they always
+    come from the check that failed.
+    """
+    checked = symptom or error
+    failure = _with_requirement(record_of(error) or _base_record(error), _base_record(checked))
+    failure = _with_exception(cluster, checked, failure)
+    if failure.kind is not Kind.UNCLASSIFIED or failure.at_fault:
         failure = _with_program(cluster, failure)
     evidence = error.evidence if isinstance(error, Violation) else ()
     failure = _with_rejected(cluster, failure, error, symptom)
@@ -146,6 +152,17 @@ def _base_record(error: Exception) -> Failure:
     if timed_out(error) and (record is None or record.kind is Kind.SAFETY):
         return Failure(Kind.PROGRESS)
     return record or Failure(Kind.ERROR if isinstance(error, NodeError) else Kind.UNCLASSIFIED)
+
+
+def _with_requirement(failure: Failure, checked: Failure) -> Failure:
+    return replace(
+        failure,
+        kind=checked.kind,
+        rule=checked.rule,
+        expected=checked.expected,
+        guarantee=checked.guarantee,
+        clause=checked.clause,
+    )
 
 
 def _with_exception(cluster: Cluster, error: Exception, failure: Failure) -> Failure:

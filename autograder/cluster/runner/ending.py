@@ -36,10 +36,11 @@ from autograder.cluster.runner.tracebacks import sanitized_chain
 from autograder.cluster.runner.variants import Test
 from autograder.cluster.runner.violation import (
     Violation,
+    cite_symptom,
     first_exception,
+    is_late,
     record_of,
     stored_form,
-    timed_out,
 )
 from autograder.cluster.sessions import RAISED_BY
 from labs.node.errors import NodeError, RPCError
@@ -95,18 +96,18 @@ def _excuse(
     cluster: Cluster, subject: Subject, excused: dict[str, Ending], error: AssertionError
 ) -> bool:
     """Return whether an audit's error is outside the subject, and record each requirement's first."""
+    cite_symptom(error, cluster.trace.symptoms)
     record = record_of(error)
-    is_late = timed_out(error) or (isinstance(error, Violation) and error.is_overdue)
-    if is_late or (record and not subject.excludes(record)):
+    if is_late(error) or record is None or not subject.excludes(record):
         return False
-    if record and record.expected in excused:
+    if record.expected in excused:
         return True
     diagnoses = [*cluster.trace.diagnoses]  # a diagnosis may add another for the same error
     ending = _judge_failure(cluster, error, has_ended=False)
     cluster.trace.diagnoses[:] = diagnoses
     if ending.failure is None or not subject.excludes(ending.failure):
-        return False
-    excused.setdefault((record or ending.failure).expected, ending)
+        return False  # one of the program's tasks has raised an exception
+    excused[record.expected] = ending
     return True
 
 
@@ -152,7 +153,8 @@ async def _with_final_checks(cluster: Cluster, test: Test) -> None:
 
 
 def _judge_failure(cluster: Cluster, error: Exception, has_ended: bool = True) -> Ending:
-    """Explain an error of a run, or the earlier mistake that the suite finds behind it."""
+    """Explain an error of a run, and any earlier mistake that the suite finds behind it."""
+    cite_symptom(error, cluster.trace.symptoms)
     cause, trouble = error, ""
     for find_cause in cluster.trace.diagnoses:
         try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from enum import Enum
 from itertools import count
 from typing import Self, TypedDict, TypeVar, Unpack
 
@@ -47,6 +48,7 @@ class Violation(AssertionError):
     """
 
     is_overdue = False  # whether an operation missed its deadline
+    symptom: Enum | None = None  # the observation of a shared check; see `Trace.symptoms`
 
     def __init__(
         self, sentence: str, evidence: Iterable[Operation] = (), cycle: Iterable[Dependency] = ()
@@ -124,7 +126,7 @@ class Requirement:
             yield
         except (AssertionError, NodeError, ExceptionGroup) as raised:
             error = first_exception(raised)
-            is_wrong_result = isinstance(error, AssertionError) and not timed_out(error)
+            is_wrong_result = isinstance(error, AssertionError) and not is_late(error)
             if record_of(error) is None and (is_wrong_result or self.kind is not Kind.SAFETY):
                 attach_record(error, self.record(facts))
             raise
@@ -200,6 +202,29 @@ def record_of(error: BaseException) -> Failure | None:
     return vars(error).get(_RECORD)
 
 
+def cite_symptom(error: Exception, records: Mapping[Enum, Failure]) -> None:
+    """Give a shared check's failure the requirement that the lab has declared for its symptom."""
+    symptom = error.symptom if isinstance(error, Violation) else None
+    if symptom and symptom in records and record_of(error) is None:
+        attach_record(error, records[symptom])
+
+
+def explained(
+    error: Exception,
+    sentence: str,
+    evidence: Iterable[Operation] | None = None,
+    **facts: Unpack[Facts],
+) -> Violation:
+    """Return a failure with an explanation's message, blame and events, for `Trace.diagnoses`.
+
+    The facts replace those of the check. Its rule and its kind stay, and so does its `evidence` by default.
+    """
+    original = error if isinstance(error, Violation) else Violation("")
+    requirement = cited_requirement(error) or Requirement(None, Kind.UNCLASSIFIED, "")
+    evidence = original.evidence if evidence is None else evidence
+    return requirement.broken(sentence, evidence, original.cycle, **facts)
+
+
 def mistake_then_symptom(mistake: str, symptom: Exception | str) -> str:
     """Return the message for an earlier mistake, followed by the failure that it explains."""
     return f"{mistake}\nThe test then failed: {symptom}"
@@ -209,6 +234,11 @@ def timed_out(error: BaseException) -> bool:
     """Return whether an exception is a timeout, or was raised in response to one."""
     causes = error, error.__context__
     return any(isinstance(cause, Unfinished | TimeoutError | CallTimeout) for cause in causes)
+
+
+def is_late(error: BaseException) -> bool:
+    """Return whether an exception reports a timeout, or an operation that missed its deadline."""
+    return timed_out(error) or (isinstance(error, Violation) and error.is_overdue)
 
 
 def first_exception(error: Exception) -> Exception:

@@ -120,7 +120,9 @@ def _steps_among(sections: Sequence[Section], lab: Lab, rules: Sequence[Rule]) -
     steps = [section for section in sections if section.tests]
     for step in steps:
         citations = {each for test in step.tests for each in citations_of(test.function)}
-        if step.name == HARDENING:  # its tests cite core rules, whose extra cases are in one section
+        if (
+            step.name == HARDENING
+        ):  # its tests cite core rules, whose extra cases are in one section
             citations = {Citation(HARDENING_SECTION, ())}
         step.rules = [rule for rule in rules if any(map(rule.is_cited_by, citations))]
         if [each.name for each in steps].count(step.name) > 1:

@@ -24,8 +24,7 @@ import pytest
 
 from autograder.base.catalog import LABS, Lab
 from autograder.base.own_labs import register
-from autograder.base.steps import steps_of
-from autograder.base.steps import HARDENING
+from autograder.base.steps import HARDENING, steps_of
 from autograder.base.verdict import TestVerdict, Verdict
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK

@@ -57,12 +57,19 @@ def test_each_requirement_is_found_once_and_the_unsafe_one_is_reported():
     assert found == [(2, "[case] wrong"), (3, "[case] wrong")]
 
 
+@pytest.mark.parametrize("cause", [DECLARED, UNSAFE])
+def test_an_explanation_changes_no_finding(cause):
+    outcome = run(auditing(HARMLESS, cause=cause))
+    assert outcome.is_excused
+    assert not outcome.is_unsafe
+
+
 @pytest.mark.parametrize(
     ("test", "options"),
     [
         (auditing(DECLARED), {}),
         (auditing(DECLARED, cause=HARMLESS), {}),
-        (auditing(HARMLESS, cause=DECLARED), {}),
+        (auditing(AssertionError("no rule"), cause=HARMLESS), {}),
         (auditing(AssertionError("no rule")), {}),
         (auditing(req.PROGRESSES), {}),
         (auditing(overdue()), {}),
@@ -74,10 +81,6 @@ def test_each_requirement_is_found_once_and_the_unsafe_one_is_reported():
 def test_any_other_failure_counts(test, options):
     outcome = run(test, **options)
     assert (outcome.verdict, outcome.is_excused, outcome.findings) == (Verdict.FAIL, False, ())
-
-
-def test_a_diagnosis_may_choose_the_rule():
-    assert run(auditing(AssertionError("no rule"), cause=HARMLESS)).is_excused
 
 
 @pytest.mark.parametrize("is_audit", [True, False])

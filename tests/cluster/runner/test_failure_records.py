@@ -7,6 +7,8 @@ import pytest
 
 from autograder.cluster.runner import runs
 from autograder.cluster.runner.outcome import shortest_failure
+from autograder.cluster.runner.violation import explained
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom, declare_symptoms
 from autograder.testing import First, Kind, Requirement, Rule, Verdict, cases, is_request, within
 from tests.helpers import run_on, runner, write_root
 
@@ -148,13 +150,43 @@ def test_the_innermost_requirement_is_cited(failure_of):
     assert failure_of(test).guarantee == "fresh reads"
 
 
-def test_a_diagnosis_replaces_the_symptom(failure_of):
+@pytest.mark.parametrize(("checked", "cause"), [(LIVE, SAFE), (SAFE, LIVE)])
+def test_an_explanation_keeps_the_rule_and_the_kind_of_the_check(failure_of, checked, cause):
+    async def test(cluster):
+        cluster.trace.diagnoses.append(lambda error: cause.broken("an earlier mistake"))
+        raise checked.broken("the symptom")
+
+    failure = failure_of(test)
+    assert failure.kind is checked.kind
+    assert failure.rule == checked.rule
+    assert failure.expected == checked.expected
+    assert failure.guarantee == checked.guarantee
+    assert failure.parts.message == "an earlier mistake"
+
+
+def test_a_shared_check_cites_the_requirement_for_its_symptom(failure_of):
+    async def test(cluster):
+        declare_symptoms(cluster, {Symptom.OVERDUE: LIVE, Symptom.WRONG_VALUE: SAFE})
+        raise OperationFailed(Symptom.WRONG_VALUE, "stale")
+
+    assert failure_of(test).guarantee == SAFE.guarantee
+
+
+def test_a_missed_deadline_is_not_unsafe(failure_of):
+    async def test(cluster):
+        with LIVE.checking(), SAFE.checking():
+            raise OperationFailed(Symptom.OVERDUE, "still waiting")
+
+    assert failure_of(test).kind is Kind.PROGRESS
+
+
+def test_an_explanation_can_blame_another_node_for_an_exception(failure_of):
     async def test(cluster, server, clerk):
-        cluster.trace.diagnoses.append(lambda error: SAFE.broken("too early", at_fault=clerk.id))
+        cluster.trace.diagnoses.append(lambda error: explained(error, "early", at_fault=clerk.id))
         await cluster.ask(server, "run", "{}[1]")
 
     failure = failure_of(test, SERVER, CLERK)
-    assert (failure.kind, failure.at_fault) == (Kind.SAFETY, "n2")
+    assert (failure.kind, failure.at_fault) == (Kind.ERROR, "n2")
 
 
 def test_a_broken_diagnosis_leaves_the_symptom(failure_of):

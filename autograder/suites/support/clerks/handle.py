@@ -1,6 +1,6 @@
 """The base of the handles through which tests run a clerk's operations and check their outcomes.
 
-Each failure has a symptom, which the calling lab's diagnosis maps to a requirement.
+Each failure has a symptom, for which the calling lab has declared a requirement.
 """
 
 from __future__ import annotations

@@ -8,10 +8,12 @@ from typing import Any, NamedTuple, Self
 from autograder.base import error_codes
 from autograder.base.error_codes import error_name
 from autograder.base.wording import short
+from autograder.checkers import MAYBE
 from autograder.cluster.client import Client
 from autograder.cluster.errors import ORIGIN
 from autograder.cluster.runner.rejected import ReplyTo
 from autograder.suites.support.operations.pending import PendingOperation, operation_name, overdue
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testkit import Cluster, Event, Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
@@ -51,8 +53,8 @@ def is_result(outcome: Outcome | None) -> bool:
     return isinstance(outcome, str | tuple) or outcome in (OK, MISSING, MISMATCH)
 
 
-class RequestFailed(Violation):
-    """A request's wrong or missing outcome, from which a lab's diagnosis chooses the requirement.
+class RequestFailed(OperationFailed):
+    """A request's wrong or missing outcome.
 
     Attributes:
         request: The request.
@@ -68,10 +70,25 @@ class RequestFailed(Violation):
         allowed: tuple[Outcome, ...] = (),
     ) -> None:
         failure = request.failure(predicate)
-        super().__init__(str(failure), failure.evidence)
+        super().__init__(_symptom_of(request, outcome, allowed), str(failure), failure.evidence)
         self.request, self.outcome, self.allowed = request, outcome, allowed
-        self.is_overdue = outcome in (None, TIMEOUT)
         vars(self)[ORIGIN] = request.response()
+
+
+def _symptom_of(request: Request, outcome: Outcome | None, allowed: tuple[Outcome, ...]) -> Symptom:
+    if outcome is None:
+        return Symptom.NO_REPLY if request.route else Symptom.OVERDUE
+    if outcome == TIMEOUT:
+        return Symptom.GAVE_UP
+    if outcome == MAYBE and allowed:
+        return Symptom.NEEDLESS_MAYBE
+    if not is_result(outcome):
+        return Symptom.UNDOCUMENTED_ERROR
+    if {outcome, *filter(is_result, allowed)} == {MISSING, MISMATCH}:
+        return Symptom.WRONG_REJECTION
+    if MAYBE in allowed:
+        return Symptom.MISSING_MAYBE
+    return Symptom.WRONG_VALUE if any(map(is_result, allowed)) else Symptom.PREMATURE_RESULT
 
 
 class Request(PendingOperation):

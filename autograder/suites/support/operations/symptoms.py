@@ -1,17 +1,17 @@
 """Failures of the checks that the store labs share.
 
 A shared check knows what it observed, but not the calling lab's rules. So it raises
-`OperationFailed` with a `Symptom`. The lab's function in `cluster.trace.diagnoses` then chooses
-the requirement and the program at fault.
+`OperationFailed` with a `Symptom`. The lab's harness declares the requirement for each symptom with
+`declare_symptoms`, when it starts the nodes.
 """
 
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from autograder.checkers import Operation
-from autograder.testkit import Violation
+from autograder.testkit import Cluster, Requirement, Violation
 
 
 class Symptom(enum.Enum):
@@ -29,6 +29,7 @@ class Symptom(enum.Enum):
     WRONG_VALUE = "a get returned a wrong value or version, or was wrong about a key's existence"
     APPLIED_TWICE = "an append appears twice in the value"
     LOST_APPEND = "an append returned, but is missing from the value"
+    PREMATURE_RESULT = "a request got a result although it had to wait or to fail"
     REORDERED = "a client's appends are out of order"
     WRONG_OLD_VALUE = "an append returned something other than the value before it"
 
@@ -36,7 +37,15 @@ class Symptom(enum.Enum):
 class OperationFailed(Violation):
     """A failure of a shared check. Its evidence holds the operations that show the symptom."""
 
+    symptom: Symptom
+
     def __init__(self, symptom: Symptom, sentence: str, evidence: Iterable[Operation] = ()) -> None:
         super().__init__(sentence, evidence)
         self.symptom = symptom
         self.is_overdue = symptom in (Symptom.OVERDUE, Symptom.NO_REPLY, Symptom.GAVE_UP)
+
+
+def declare_symptoms(cluster: Cluster, requirements: Mapping[Symptom, Requirement]) -> None:
+    """Set the requirement that each symptom breaks, unless the failed check cites its own."""
+    for symptom, requirement in requirements.items():
+        cluster.trace.symptoms[symptom] = requirement.record({})
