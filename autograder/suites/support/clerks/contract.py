@@ -54,6 +54,8 @@ class Breach(enum.Enum):
 class ClerkContract:
     """The part of the contract that one handout states.
 
+    Only a hardening test sets `overlaps`, `cancels`, `busy` or `unusual_inputs`.
+
     Attributes:
         requirements: The requirement to cite for each breach. Any other breach is tolerated.
         store: The class of the model.
@@ -62,6 +64,8 @@ class ClerkContract:
         deposes: Whether a server may reply with `Deposed`.
         overlaps: Whether several tasks may use one clerk concurrently.
         cancels: Whether calls may be canceled. The sessions must then be of `CANCELABLE`.
+        busy: Whether a lone server may reply with `Unavailable`. A member of a group always may.
+        unusual_inputs: Whether calls may have odd text and negative versions.
         max_rate: The requests per second for one operation, which set the length of a long outage.
         patience: The seconds after the last fault within which an operation must end.
     """
@@ -73,6 +77,8 @@ class ClerkContract:
     deposes: bool = False
     overlaps: bool = False
     cancels: bool = False
+    busy: bool = False
+    unusual_inputs: bool = False
     max_rate: int = 50
     patience: float = 30.0
 

@@ -65,7 +65,7 @@ class ScriptedStore:
     def __init__(self, cluster: Cluster, contract: ClerkContract, servers: Sequence[str]) -> None:
         self.cluster, self.contract, self.servers = cluster, contract, servers
         self.leader = servers[0]
-        self.model = contract.store()
+        self.model = contract.store(unusual_inputs=contract.unusual_inputs)
         self.pending: dict[ClerkCall, deque[Fate]] = {}
         self.requests = 0
         self.resumed = 0.0

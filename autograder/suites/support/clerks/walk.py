@@ -11,7 +11,7 @@ from random import Random
 from autograder.base.wording import format_call
 from autograder.suites.support.clerks.contract import ClerkContract
 from autograder.suites.support.clerks.scripted_store import Fate, ScriptedStore
-from autograder.suites.support.operations.requests import DEPOSED, describe
+from autograder.suites.support.operations.requests import DEPOSED, UNAVAILABLE, describe
 from autograder.suites.support.scenarios.walks import Walk, action, run_walks
 from autograder.suites.support.stores.store_models import Command, draw_keys, draw_values
 from autograder.testkit import Cluster, Session
@@ -39,7 +39,8 @@ class ClerkWalk(Walk):
 
     async def start(self, random: Random) -> None:
         self.cluster.allow(self.cluster.now + _DAY)  # `ScriptedStore.finish` bounds every wait
-        self.keys, self.values = draw_keys(random, self.number), draw_values(random)
+        self.keys = draw_keys(random, self.number, self.contract.unusual_inputs)
+        self.values = draw_values(random, self.contract.unusual_inputs)
 
     @action(2, always=True)
     async def call(self, random: Random) -> None:
@@ -201,6 +202,8 @@ class ClerkWalk(Walk):
 
     def _refusals(self, delay: float = 0.0) -> list[Fate]:
         code, late = self.contract.refusal, f" after {delay:g} s" if delay else ""
+        if code == UNAVAILABLE and len(self.store.servers) == 1 and not self.contract.busy:
+            return []
         return [Fate(f"{describe(code)}{late}", (), (delay,), code)]
 
     def _faults(self, random: Random) -> list[Fate]:

@@ -5,11 +5,13 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Callable
 from itertools import accumulate
+from typing import NamedTuple
 
 from autograder.checkers import Operation
-from autograder.cluster.runner.rejected import ReplyTo
+from autograder.cluster.runner.rejected import Rejectables, ReplyTo
 from autograder.cluster.runner.violation import (
     cited_requirement,
+    explained,
     mistake_then_symptom,
     record_of,
     timed_out,
@@ -19,6 +21,16 @@ from autograder.testkit import Cluster, NodeFault, Requirement, Violation
 
 _PROMPT, _SLOW, _SILENT = 1_000, 10_000, 4_000_000  # microseconds that a server takes to reply
 _NOTABLE = 100  # microseconds from which a message lists a phase of an operation
+
+
+class Cause(NamedTuple):
+    """An explanation's text, blame and events. The rule and the kind stay those of the failed check."""
+
+    proof: str = ""
+    at_fault: str = ""
+    moment: int | None = None
+    leads: bool = False  # whether the proof precedes the check's message
+    rejected: Rejectables = None
 
 
 def evidence_of(error: Exception) -> tuple[Operation, ...]:
@@ -33,30 +45,32 @@ def cites(error: Exception, *requirements: Requirement) -> Requirement | None:
 
 
 def explain_failures(
-    cluster: Cluster, server: str, find: Callable[[Wire, Exception], Mistake | None]
+    cluster: Cluster, server: str, find: Callable[[Wire, Exception], Cause | Mistake | None]
 ) -> Callable[[Exception], Exception | None]:
-    """Install and return a diagnosis that reports the mistake that `find` sees behind a failure."""
+    """Install and return a diagnosis that adds the cause that `find` sees behind a failure."""
 
     def explain(error: Exception) -> Exception | None:
         is_check = isinstance(error, AssertionError if record_of(error) else Violation)
         if isinstance(error, NodeFault) or not (is_check or timed_out(error)):
             return None
-        if (mistake := find(Wire(cluster, server), error)) is None:
+        if (cause := find(Wire(cluster, server), error)) is None:
             return None
-        evidence = evidence_of(error)
-        sentence = str(error) if mistake.proof in str(error) else f"{error}\n{mistake.proof}"
-        is_indirect = mistake.leads or not (evidence or cites(error, mistake.requirement))
-        is_context = timed_out(error) and not (mistake.at_fault or mistake.leads)
-        if is_indirect and not is_context and mistake.proof not in str(error):
-            sentence = mistake_then_symptom(mistake.proof, error)
-        involved = [*(operation.client for operation in evidence), server]
-        return mistake.requirement.broken(
+        evidence, leads = evidence_of(error), cause.leads
+        if isinstance(cause, Mistake) and not (evidence or cites(error, cause.requirement)):
+            leads = leads or bool(cause.at_fault) or not timed_out(error)
+        if cause.proof in str(error):
+            sentence = str(error)
+        elif leads:
+            sentence = mistake_then_symptom(cause.proof, error)
+        else:
+            sentence = f"{error}\n{cause.proof}"
+        return explained(
+            error,
             sentence,
-            evidence,
-            at_fault=mistake.at_fault,
-            involved=involved,
-            moment=mistake.moment,
-            rejected=mistake.rejected,
+            at_fault=cause.at_fault,
+            involved=[*(operation.client for operation in evidence), server],
+            moment=cause.moment,
+            rejected=cause.rejected,
         )
 
     cluster.trace.diagnoses.append(explain)

@@ -1,7 +1,7 @@
 """The contract of a store's server: a walk of raw requests, whose replies must agree with a model.
 
 A lab subclasses `ServerWalk` with `send`, and may add actions such as a restart. A wrong reply raises
-`RequestFailed`, for which the lab's diagnosis chooses the requirement.
+`RequestFailed`, for whose symptom the lab declares a requirement.
 """
 
 from __future__ import annotations
@@ -52,6 +52,7 @@ class ServerWalk(Walk):
         store: The class of the model.
         deduplicates: Whether a copy of a write must not be executed again.
         exact_errors: Whether to tell `KeyDoesNotExist` from `PreconditionFailed` for a put.
+        unusual_inputs: Whether to send odd text and negative versions, as a hardening test does.
         reply_limit: The seconds within which the server must reply.
         outcomes: The first outcome of each request so far.
     """
@@ -59,6 +60,7 @@ class ServerWalk(Walk):
     store: ClassVar[type[StoreModel]] = VersionedModel
     deduplicates = False
     exact_errors = False
+    unusual_inputs = False
     reply_limit = 10.0
     idle_times: Sequence[float] = 0.2, 2, 15, 100  # seconds
     repeats: Sequence[int] = 1, 1, 4  # equal requests in a row, whose reply a server might cache
@@ -67,7 +69,7 @@ class ServerWalk(Walk):
     def __init__(self, cluster: Cluster, number: int) -> None:
         super().__init__(cluster)
         self.number = number
-        self.model = self.store()
+        self.model = self.store(unusual_inputs=self.unusual_inputs)
         self.outcomes: dict[Sent, Outcome] = {}
         self._numbers = Counter[str]()
 
@@ -84,7 +86,8 @@ class ServerWalk(Walk):
         await asyncio.sleep(seconds)
 
     async def start(self, random: Random) -> None:
-        self.keys, self.values = draw_keys(random, self.number), draw_values(random)
+        self.keys = draw_keys(random, self.number, self.unusual_inputs)
+        self.values = draw_values(random, self.unusual_inputs)
 
     @action(3, always=True)
     async def request(self, random: Random) -> None:
@@ -145,7 +148,7 @@ class ServerWalk(Walk):
         self.outcomes[get] = seen = await request.outcome(self.reply_limit)
         model = self.model
         for order in permutations(batch):
-            model = self.store(self.model.contents)
+            model = self.store(self.model.contents, self.unusual_inputs)
             if all(
                 self.outcomes[sent] in self._allowed(sent, model.execute(sent.command))
                 for sent in (*order, get)

@@ -1,4 +1,8 @@
-"""Sequential models of the stores, and the operations and strings that walks draw for them."""
+"""Sequential models of the stores, and the operations and strings that walks draw for them.
+
+The inputs are plain by default. A hardening test sets `unusual_inputs` in its `ServerWalk` or its
+`ClerkContract`, which adds odd and long text, similar keys, and negative and huge versions.
+"""
 
 from __future__ import annotations
 
@@ -20,25 +24,27 @@ TEXTS = (
 )
 _LONG = "-" * 2_500
 # A walk draws from one small pool, so that equal and nearly equal values meet.
-_VALUES = (
-    ("a", "b", "c"),
-    ("a", "b", "c", "d", "e", "f"),
-    ("", "a", "b"),
+_PLAIN_VALUES = ("a", "b", "c"), ("a", "b", "c", "d", "e", "f"), ("", "a", "b")
+_UNUSUAL_VALUES = (
     ("a", "A", "a ", "ab", "ba"),
     ("1", "01", "1.0", "0"),
     ("a", f"{_LONG}a{_LONG}", f"{_LONG}b{_LONG}"),
 )
 
 
-def draw_values(random: Random) -> tuple[str, ...]:
+def draw_values(random: Random, unusual_inputs: bool = False) -> tuple[str, ...]:
     """Return the values for one walk."""
-    return random.choice((*_VALUES, tuple(random.sample(TEXTS, 4))))
+    if not unusual_inputs:
+        return random.choice(_PLAIN_VALUES)
+    return random.choice((*_PLAIN_VALUES, *_UNUSUAL_VALUES, tuple(random.sample(TEXTS, 4))))
 
 
-def draw_keys(random: Random, number: int) -> list[str]:
+def draw_keys(random: Random, number: int, unusual_inputs: bool = False) -> list[str]:
     """Return the keys for the walk with this number. The first one is listed twice, to favor it."""
-    key = f"x{number}"
-    return [key, key, random.choice((f"y{number}", f"y{number}", key.upper(), f"{key}/a"))]
+    key, other = f"x{number}", f"y{number}"
+    if unusual_inputs:
+        other = random.choice((other, other, key.upper(), f"{key}/a"))
+    return [key, key, other]
 
 
 class StoreModel(ABC):
@@ -46,8 +52,11 @@ class StoreModel(ABC):
 
     fields: ClassVar[tuple[str, ...]]  # of a write request, in the order of a `Command`
 
-    def __init__(self, contents: dict[str, Any] | None = None) -> None:
+    def __init__(
+        self, contents: dict[str, Any] | None = None, unusual_inputs: bool = False
+    ) -> None:
         self.contents = dict(contents or {})
+        self.unusual_inputs = unusual_inputs
 
     @abstractmethod
     def outcome(self, command: Command) -> Outcome:
@@ -101,7 +110,8 @@ class VersionedModel(StoreModel):
         if random.random() < 0.7:
             return super().draw(random, key, value)
         now = self._version(key)
-        far = random.choice((-1, -now, now + 2, 10 * now, now + 256, now + 2**32))
+        unusual = (-1, -now, now + 2**32) if self.unusual_inputs else ()
+        far = random.choice((now + 2, 10 * now, now + 256, *unusual))
         return "put", key, value, random.choice((0, max(0, now - 1), now + 1, now + 1, far))
 
     def _version(self, key: str) -> int:
