@@ -69,7 +69,7 @@ class Node:
         Args:
             dest: The name of the destination node.
             body: The request.
-            timeout: The number of seconds to wait. It must be positive and finite.
+            timeout: The number of seconds to wait. It must be positive.
 
         Returns:
             The reply, which has a type that the request declares in `Request[...]`.

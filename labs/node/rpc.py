@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import math
 from collections.abc import Coroutine
 from random import Random
 from typing import Any, NamedTuple, Protocol, TypeVar
@@ -85,9 +84,9 @@ class Wiring:
         """Implement `Node.call`."""
         if not isinstance(body, Request):
             raise UsageError(f"call({dest!r}, {body!r:.80}) {_explain_bad_request(body)}")
-        if not 0 < timeout < math.inf:
+        if not timeout > 0:
             raise UsageError(
-                f"call(..., timeout={timeout!r}): the timeout must be a positive, finite number of seconds"
+                f"call(..., timeout={timeout!r}): the timeout must be a positive number of seconds"
             )
         loop = asyncio.get_running_loop()
         reply: asyncio.Future[ReplyT] = loop.create_future()

@@ -133,11 +133,11 @@ CALLS = {
     ),
     "a zero timeout": in_main(
         "await self.call('n1', Ping(''), timeout=0)  # here",
-        "{}: call(..., timeout=0): the timeout must be a positive, finite number of seconds",
+        "{}: call(..., timeout=0): the timeout must be a positive number of seconds",
     ),
     "an infinite timeout": in_main(
-        "await self.call('n1', Ping(''), timeout=float('inf'))  # here",
-        "{}: call(..., timeout=inf): the timeout must be a positive, finite number of seconds",
+        "await self.call('n1', Ping(''), timeout=float('nan'))  # here",
+        "{}: call(..., timeout=nan): the timeout must be a positive number of seconds",
     ),
     "a send of a str": in_main(
         "self.send('n1', 'hello')  # here",

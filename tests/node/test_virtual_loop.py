@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import math
+import sys
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any
 
@@ -46,6 +48,39 @@ def now() -> float:
 
 
 # ---- timers --------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("forever", [math.inf, sys.float_info.max, sys.maxsize])
+def test_an_infinite_delay_never_ends(forever):
+    async def main():
+        await asyncio.wait_for(asyncio.sleep(1), forever)
+        async with asyncio.timeout_at(forever):
+            await asyncio.sleep(1)
+        await asyncio.sleep(forever)
+
+    loop = new_loop()
+    task = loop.create_task(main())
+    loop.run_ready()
+    while (timer := loop.next_timer()) is not None:
+        loop.now = timer
+        loop.run_ready()
+
+    assert loop.now == 2 * SECOND
+    assert not task.done()
+    assert loop.problems == []
+    task.cancel()
+    loop.run_ready()
+    assert task.cancelled()
+
+
+def test_a_deadline_infinitely_long_ago_has_passed():
+    async def main():
+        reached = asyncio.Event()
+        asyncio.get_running_loop().call_at(-math.inf, reached.set)
+        await reached.wait()
+        return now()
+
+    assert run(main) == 0
 
 
 @pytest.mark.parametrize(

@@ -272,7 +272,7 @@ class StateRecorder:
     def _watch_new_timers(self) -> None:
         schedule = self._loop._schedule
 
-        def schedule_and_name(when: int, callback: Any, *rest: Any) -> asyncio.TimerHandle:
+        def schedule_and_name(when: float, callback: Any, *rest: Any) -> asyncio.TimerHandle:
             handle = schedule(when, callback, *rest)
             self.causes.note_timer(handle)
             frame: FrameType | None = sys._getframe()

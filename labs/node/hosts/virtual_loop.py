@@ -28,12 +28,18 @@ NEVER_WAITS = (
 )
 MAX_BUSY_STEPS = 500  # consecutive steps without becoming idle before a program fails
 MIN_CANCELED_TO_PURGE = 100  # fewer canceled timers do not justify rebuilding the heap
+FOREVER = 1e12  # seconds from which a delay counts as infinite; a later time would not fit a frame
 POLL = 1_000  # microseconds between the steps of a program that never becomes idle
 
 
 def microseconds(seconds: float) -> int:
     """Convert seconds to microseconds, rounding up so that no timer fires early."""
     return math.ceil(seconds * SECOND - 1e-3)
+
+
+def _timer_microseconds(seconds: float) -> float:
+    """Convert a timer's delay or time to microseconds, or to infinity if the timer never fires."""
+    return math.inf if seconds >= FOREVER else microseconds(max(seconds, 0))
 
 
 AnyLoop: Any = asyncio.AbstractEventLoop  # or mypy would require every abstract method
@@ -53,7 +59,7 @@ class VirtualLoop(AnyLoop):  # type: ignore[misc]
         self.origin = 0  # the monotonic clock when the cluster started
         self._on_error = on_error
         self._ready: deque[asyncio.Handle] = deque()
-        self._timers: list[tuple[int, int, asyncio.TimerHandle]] = []
+        self._timers: list[tuple[float, int, asyncio.TimerHandle]] = []
         self._order = count()
         self._cancelled = 0  # timers canceled since the last purge
         self._closed = False
@@ -109,7 +115,9 @@ class VirtualLoop(AnyLoop):  # type: ignore[misc]
             heapq.heappop(timers)
         if self._ready:
             return self.now + POLL
-        return timers[0][0] - self.lateness if timers else None
+        if not timers or timers[0][0] == math.inf:
+            return None
+        return int(timers[0][0]) - self.lateness
 
     def time(self) -> float:
         """Return the node's monotonic clock: the seconds since its simulated machine booted."""
@@ -134,7 +142,7 @@ class VirtualLoop(AnyLoop):  # type: ignore[misc]
         *args: Any,
         context: Context | None = None,
     ) -> asyncio.TimerHandle:
-        return self._schedule(self.now + microseconds(max(delay, 0)), callback, args, context)
+        return self._schedule(self.now + _timer_microseconds(delay), callback, args, context)
 
     def call_at(
         self,
@@ -144,12 +152,12 @@ class VirtualLoop(AnyLoop):  # type: ignore[misc]
         context: Context | None = None,
     ) -> asyncio.TimerHandle:
         return self._schedule(
-            max(self.now, microseconds(when) - self.origin), callback, args, context
+            max(self.now, _timer_microseconds(when) - self.origin), callback, args, context
         )
 
     def _schedule(
         self,
-        when: int,
+        when: float,
         callback: Callable[..., object],
         args: tuple[Any, ...],
         context: Context | None,
