@@ -140,6 +140,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
         plan: The value of `--plan` in `command`, if it has one.
         diverged: Whether the replay for `state` and `code` differed from the run, or None if there was
             none or the verdict is older. See `has_diverged`.
+        hardening: Whether the test is `@hardening`, which also makes it optional.
     """
 
     __test__ = False
@@ -169,6 +170,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
     run: RunStatus | None = None
     plan: str = ""
     diverged: bool | None = None
+    hardening: bool = False
 
     @property
     def has_diverged(self) -> bool:

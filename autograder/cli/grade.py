@@ -368,7 +368,7 @@ def _print_tests(lab: Lab, console: Console) -> None:
     table.add_column("test and guarantee", overflow="fold")
     for test in tests:
         entry = Group(Text(test.name, "bold"), Padding(Text(test.promise), (0, 0, 0, 2)))
-        table.add_row(str(test.points) if test.counts else "optional", entry)
+        table.add_row(test.worth, entry)
     console.print(table)
     console.print("files to submit: " + ", ".join(lab.files))
 

@@ -21,6 +21,7 @@ from autograder.grading.options import lab_options
 from autograder.grading.progress.pytest_run import progress_of_session
 from autograder.grading.suite_session import is_students_test, suite_session
 from autograder.grading.tests import with_weight
+from autograder.report.hardening import summarized_tests
 from autograder.report.summary import group_failures, preference
 
 CHOSEN = pytest.StashKey[TestVerdict]()  # the verdict of a test that runs again to be explained
@@ -109,6 +110,8 @@ class DeferredExplanations:
             verdicts = {**self._verdicts.get(name, {}), **{test.name: test for test in labs[name]}}
             if progress := progress_of_session(session.config, LABS[name], verdicts.values()):
                 labs[name] = [test for test in progress.shown if test in labs[name]]
+            summarized = summarized_tests([*verdicts.values()])
+            labs[name] = [test for test in labs[name] if test not in summarized]
         limit = None if explains_every_problem(session.config) else 1
         shown = [group[0] for tests in labs.values() for group in group_failures(tests)[:limit]]
         items = sorted(failed, key=lambda item: _priority(failed[item], shown))

@@ -29,8 +29,8 @@ from autograder.grading.progress.pytest_run import edit_fields, progress_of_sess
 from autograder.grading.tests import list_tests, sum_up, tests_by_module, weighted
 from autograder.report.progress import (
     Progress,
-    describe_own_layers,
     name_steps,
+    optional_step_lines,
     progress_lines,
     progress_report,
     progress_total,
@@ -184,7 +184,7 @@ def _describe(terminal: pytest.TerminalReporter, lab: Lab, results: list[_Result
 def _describe_total(
     lab: Lab, tests: list[TestVerdict], step: str | None, progress: Progress | None
 ) -> str:
-    """Return the line with the points, followed by the result on the student's own layers."""
+    """Return the line with the points, followed by the results of the optional steps."""
     graded, planned = [test for test in tests if test.counts], len(list_tests(lab))
     name, summed = lab.assignment, sum_up(lab.name, graded, [])
     part = f" ({len(graded)} of {planned} tests ran)" if len(graded) < planned else ""
@@ -195,7 +195,9 @@ def _describe_total(
         name, part = f"{name}, {name_steps(steps)}", ""
     points = progress_total(summed, progress) if progress else describe_total(summed)
     total = f"{name}: {points + part if graded else 'only optional tests ran'}"
-    return "\n".join(filter(None, [total, describe_own_layers(lab.name, tests)]))
+    if progress:
+        return total
+    return "\n".join([total, *optional_step_lines(lab.name, tests)])
 
 
 def _list_failures(terminal: pytest.TerminalReporter, failed: list[pytest.TestReport]) -> None:

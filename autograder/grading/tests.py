@@ -48,6 +48,13 @@ class ListedTest(NamedTuple):
         """Whether the test belongs to the hardening step, with or without points."""
         return is_hardening(self.function)
 
+    @property
+    def worth(self) -> str:
+        """The test's points as a list of tests shows them, or the reason why it has none."""
+        if self.counts:
+            return str(self.points)
+        return "hardening" if self.is_hardening else "optional"
+
 
 def list_tests(lab: Lab, optional: bool = False) -> list[ListedTest]:
     """Return the tests of `tests_by_module` as one list."""
@@ -215,6 +222,7 @@ def undecided(test: ListedTest, why: str | NotRun) -> TestVerdict:
         virtual_seconds=0.0,
         real_seconds=0.0,
         optional=is_optional(test.function),
+        hardening=test.is_hardening,
         run=RunStatus.RAN if isinstance(why, str) else why.status,
     )
 

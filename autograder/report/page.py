@@ -10,6 +10,7 @@ from autograder.base.verdict import Grade, LabVerdict, TestVerdict, Verdict
 from autograder.base.wording import counted
 from autograder.report.code_text import excerpt_of, fit_excerpt
 from autograder.report.failure_text import split_fields
+from autograder.report.hardening import describe_hardening
 from autograder.report.render.html import render_heading, render_prose
 from autograder.report.rule_status import Status, cited_rule, describe_rules
 from autograder.report.short_report import advice_lines, cut_fields, shown_failure
@@ -20,7 +21,6 @@ from autograder.report.summary import (
     describe_total,
     describe_unavailable,
     group_failures,
-    has_failure,
     is_stub,
     list_problems,
     problem_lines,
@@ -96,7 +96,10 @@ def _problem(message: str) -> str:
 
 def _summary(lab: LabVerdict, advice: Iterable[str] = ()) -> str:
     total = escaped(f"{lab.lab}: {describe_total(lab)}")
-    return f'<h2 class="run-summary">{total}</h2>{render_problems(lab.lab, lab.reported, advice)}'
+    html = f'<h2 class="run-summary">{total}</h2>{render_problems(lab.lab, lab.reported, advice)}'
+    if hardening := describe_hardening(lab.lab, lab.reported):
+        html += f"<div>{render_prose(hardening)}</div>"
+    return html
 
 
 def render_problems(lab: str, tests: list[TestVerdict], advice: Iterable[str]) -> str:
@@ -270,7 +273,8 @@ def _anchor(lab: str, test: TestVerdict) -> str:
 
 def table(lab: LabVerdict) -> str:
     """Render a table with the points, verdict and guarantee of each test in a lab."""
-    rows = "".join(_table_row(lab.lab, test) for test in lab.reported)
+    failed = {test.name for group in group_failures(lab.reported) for test in group}
+    rows = "".join(_table_row(lab.lab, test, test.name in failed) for test in lab.reported)
     head = "".join(
         f'<th scope="col">{name}</th>' for name in ("test", "points", "verdict", "guarantee")
     )
@@ -280,10 +284,10 @@ def table(lab: LabVerdict) -> str:
     )
 
 
-def _table_row(lab: str, test: TestVerdict) -> str:
-    """Render a test's row. If the test did not pass, its name links to the failure."""
+def _table_row(lab: str, test: TestVerdict, has_section: bool) -> str:
+    """Render a test's row. If the page shows its failure, its name links to that section."""
     name = escaped(line(test.name.removeprefix("test_").replace("_", " "), NAME))
-    if has_failure(test):
+    if has_section:
         name = f"<a{attributes(href=f'#{_anchor(lab, test)}')}>{name}</a>"
     look = (test.verdict if test.is_attempted else Verdict.UNKNOWN).value.lower()
     return (

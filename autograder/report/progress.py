@@ -12,6 +12,7 @@ from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.steps import Step
 from autograder.base.verdict import LabVerdict, TestVerdict, Verdict
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS
+from autograder.report.hardening import describe_hardening
 from autograder.report.short_report import (
     ROWS,
     advice_lines,
@@ -161,6 +162,14 @@ def step_report(
         return f"{head}\n{tail}"
     room = rows - count_rows(f"{head}\n\n{tail}", width)
     return f"{head}\n{unblamed_failure(test, width, room, extra)}\n\n{tail}"
+
+
+def optional_step_lines(
+    lab: str, tests: Sequence[TestVerdict], in_terminal: bool = True
+) -> list[str]:
+    """Return a line for the tests on the student's own layers and one for hardening, if they ran."""
+    lines = describe_own_layers(lab, tests), describe_hardening(lab, tests, in_terminal)
+    return [text for text in lines if text]
 
 
 def describe_own_layers(lab: str, tests: Iterable[TestVerdict]) -> str:

@@ -10,6 +10,7 @@ from autograder.base.catalog import LABS
 from autograder.base.failure import RULES, Rule
 from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.base.verdict import TestVerdict, Verdict
+from autograder.report.hardening import explained_tests
 
 _MAX_LABEL = 120  # characters
 
@@ -35,6 +36,7 @@ def rule_statuses(lab: str, tests: Sequence[TestVerdict]) -> dict[Rule, Status]:
         return {}
     if not any(test.enforces or cited_rule(test) for test in tests):
         return {}
+    tests = explained_tests(tests)
     rules = {rule.key: rule for rule in LABS[lab].rules}
     statuses: dict[str, Status] = {}
     for test in sorted(tests, key=lambda test: test.verdict is not Verdict.PASS):
@@ -98,13 +100,16 @@ def rule_label(rule: Rule) -> str:
 def describe_findings(tests: Sequence[TestVerdict]) -> dict[str, str]:
     """Return one line about each rule that only an audit found broken, by the rule's key."""
     lines: dict[str, str] = {}
+    tests = explained_tests(tests)
     cited = {*map(cited_rule, tests)}
     for test in tests:
         for finding in test.findings:
             if (rule := finding.failure.rule) and rule not in cited:
-                guarantee, observed = finding.failure.guarantee, finding.evidence.partition("\n")[0]
-                guarantee = "" if guarantee.lower() == rule.title.lower() else guarantee
-                label = rule_label(rule) + (guarantee and f", which breaks {guarantee},")
+                guarantee = finding.failure.guarantee
+                label = rule_label(rule)
+                if test.max_points and guarantee.lower() not in ("", rule.title.lower()):
+                    label += f", which breaks {guarantee},"
+                observed = finding.evidence.partition("\n")[0]
                 text = f"{label} in {test.name}: {observed}"
                 lines.setdefault(rule.key, line(text, MAX_SENTENCE))
     return lines

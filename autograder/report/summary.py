@@ -8,6 +8,7 @@ from autograder.base.verdict import NOT_ATTEMPTED, LabVerdict, RunStatus, TestVe
 from autograder.base.wording import counted
 from autograder.cluster.runner.failure_parts import stub_place
 from autograder.cluster.sandbox import SANDBOX_LEVELS
+from autograder.report.hardening import explained_tests
 from autograder.report.rule_status import finding_lines, rule_label
 
 ONLY_STUBS = "; not written yet"  # follows a total
@@ -40,7 +41,8 @@ def cause_suffix(lab: LabVerdict) -> str:
     decided = [test for test in lab.tests if test.verdict is not Verdict.UNKNOWN]
     if decided and all(map(is_stub, decided)):
         return ONLY_STUBS
-    shown = [first.failure.guarantee for first, *_ in group_failures(lab.tests) if first.failure]
+    scored = [test for test in lab.tests if test.max_points]
+    shown = [first.failure.guarantee for first, *_ in group_failures(scored) if first.failure]
     broken = dict.fromkeys(filter(None, [*shown, *lab.broken_guarantees]))
     names = [line(name, _MAX_NAME) for name in broken][:_MAX_GUARANTEES]
     if more := len(broken) - len(names):
@@ -62,10 +64,10 @@ def group_failures(tests: list[TestVerdict], first: str = "") -> list[list[TestV
     the order of `tests`. If the test named `first` has failed, it counts as the clearest.
 
     Tests that this system cannot run are omitted; see `describe_unavailable`. So are optional tests
-    that were not attempted; see `describe_optional`.
+    that were not attempted, and hardening tests; see `describe_optional` and `describe_hardening`.
     """
     groups: dict[object, list[TestVerdict]] = {}
-    for test in filter(has_failure, tests):
+    for test in filter(has_failure, explained_tests(tests)):
         groups.setdefault(problem_of(test), []).append(test)
 
     def rank(test: TestVerdict) -> tuple[int, ...]:
@@ -121,6 +123,8 @@ def problem_title(lab: str, test: TestVerdict) -> str:
         return f"Rule {label}{other_lab}"
     if failure.kind is Kind.ERROR and failure.exception:
         return f"An unexpected {line(failure.exception, _MAX_NAME)}"
+    if failure.kind is Kind.SAFETY and not test.counts:
+        return "A wrong result"
     return _TITLES[failure.kind]
 
 
@@ -176,11 +180,11 @@ def has_failure(test: TestVerdict) -> bool:
 
 def describe_optional(lab: LabVerdict) -> str:
     """Summarize the optional tests of a lab that did not pass, or return "" if there are none."""
-    failed = sum(map(has_failure, lab.optional))
-    stubs = dict.fromkeys(_lacking(test) for test in lab.optional if not test.is_attempted)
-    parts = [f"{failed} did not pass."] * bool(failed) + [
-        f"Not attempted: {each}." for each in stubs
-    ]
+    optional = [test for test in explained_tests(lab.reported) if not test.counts]
+    failed = sum(map(has_failure, optional))
+    stubs = dict.fromkeys(_lacking(test) for test in optional if not test.is_attempted)
+    parts = [f"{failed} did not pass."] if failed else []
+    parts += [f"Not attempted: {each}." for each in stubs]
     return f"The optional tests of {lab.lab} cost no points. {' '.join(parts)}" if parts else ""
 
 

@@ -14,7 +14,7 @@ from autograder.base.verdict import Grade, LabVerdict, TestVerdict, Verdict
 from autograder.report.failure_text import LINK, format_failure
 from autograder.report.progress import (
     Progress,
-    describe_own_layers,
+    optional_step_lines,
     progress_report,
     progress_total,
 )
@@ -99,7 +99,7 @@ def _show_short(
         total = Text(f"{lab.lab}: {progress_total(lab, progress)}", "bold")
         report = progress_report(lab.lab, total.plain, progress, advice, width, extra, rows)
     else:
-        heading = "\n".join(filter(None, [total.plain, describe_own_layers(lab.lab, lab.reported)]))
+        heading = "\n".join([total.plain, *optional_step_lines(lab.lab, lab.reported)])
         report = short_report(lab.lab, heading, lab.reported, advice, width, extra, rows)
     text = Text(report)
     text.highlight_words([wrap(total.plain, width)], total.style)
@@ -146,8 +146,9 @@ def _show_findings(lab: LabVerdict, console: Console, links: Mapping[str, str]) 
         console.print(text)
     for heading, group in list_problems(lab.lab, lab.reported):
         _show_failure(group, console, heading, links.get(group[0].name))
-    own_layers = describe_own_layers(lab.lab, lab.reported)
-    for notice in filter(None, (describe_unavailable(lab), describe_optional(lab), own_layers)):
+    notices = [describe_unavailable(lab), describe_optional(lab)]
+    notices += optional_step_lines(lab.lab, lab.reported)
+    for notice in filter(None, notices):
         console.print(Text(f"\n{line(notice, MAX_EVIDENCE)}", "yellow"))
 
 

@@ -40,7 +40,7 @@ def group(module: ModuleType, tests: list[ListedTest]) -> str:
     points = sum(test.points for test in tests)
     rows = "".join(
         f'<tr><th scope="row"><code>{breakable(test.name)}</code></th><td>{prose(test.promise)}</td>'
-        f"<td>{test.points if test.counts else 'optional'}</td></tr>"
+        f"<td>{test.worth}</td></tr>"
         for test in tests
     )
     return (

@@ -13,7 +13,7 @@ from autograder.base.catalog import Lab
 from autograder.base.main_path import MAIN_LABS, WARM_UP, chapters_before, lab_label
 from autograder.base.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.base.shell import quote_path, relative_path
-from autograder.base.steps import Step
+from autograder.base.steps import HARDENING, Step
 from autograder.base.verdict import Verdict
 from autograder.base.wording import counted
 from autograder.cli.next.tasks import APPROACH, HANDOUT, Hints, rule_texts, task_text
@@ -176,7 +176,7 @@ class Screens:
             f"Finished: {checklist.name}, with {describe_total(result)}.",
             *([] if checklist.name == WARM_UP else for_practice(lab, self.root).notes),
             describe_unavailable(result),
-            *problem_lines(lab.name, result.optional),
+            *problem_lines(lab.name, [test for test in result.optional if not test.hardening]),
             *advice_lines(standing.advice),
             *self._notices(lab),
         ]
@@ -197,6 +197,10 @@ class Screens:
         lab, path = checklist.lab, self._path(checklist.lab.name)
         if any(test.name.endswith(ON_OWN_LAYERS) for test in all_tests(lab)) and not lab.milestone:
             yield "try", f"Run it on your own Raft: `pytest {path} --own-layers`"
+        has_free_hardening = any(t.is_hardening and not t.counts for t in all_tests(lab))
+        if has_free_hardening and not lab.milestone and checklist.name != WARM_UP:
+            section = f"The cases in the last section of {path}/{HANDOUT} are optional"
+            yield "harden", f"{section}:\n`pytest {path} --step {HARDENING}`"
         if checklist.name != WARM_UP:
             # A zip inside the lab's directory would contain itself.
             is_inside = Path.cwd().is_relative_to(self.root / lab.name)

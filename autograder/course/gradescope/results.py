@@ -36,6 +36,7 @@ from autograder.course.settings.grading_config import UNCONFINED
 from autograder.course.settings.suites import register_added_labs
 from autograder.grading.tests import hidden_test_names, is_undecided, sum_up
 from autograder.report.failure_text import failure_fields
+from autograder.report.hardening import describe_hardening, explained_tests, summarized_tests
 from autograder.report.short_report import short_failure, shown_failure
 from autograder.report.summary import (
     confinement,
@@ -108,8 +109,9 @@ def build_results(
     if is_undecided(lab.tests):
         messages.append("This score is provisional and needs review.")
     # Gradescope has no neutral status, so a test that was not attempted would look like a failure.
-    listed = [test for test in lab.reported if test.counts or test.is_attempted]
-    others = [test for test in lab.reported if test not in listed and test.name not in hidden]
+    explained = explained_tests(lab.reported)
+    listed = [test for test in explained if test.counts or test.is_attempted]
+    others = [test for test in explained if test not in listed and test.name not in hidden]
     messages += filter(None, [describe_optional(sum_up(lab.lab, [], others))])
     if sandbox == UNCONFINED:
         messages.append(confinement(sandbox))
@@ -133,8 +135,30 @@ def build_results(
         + [
             _build_entry(number, test, grade.problems, late if test.name in hidden else usual)
             for number, test in enumerate(listed, 1)
-        ],
+        ]
+        + _build_hardening_entry(lab, hidden, len(listed) + 1, usual),
     )
+
+
+def _build_hardening_entry(
+    lab: LabVerdict, hidden: Collection[str], number: int, visibility: Visibility
+) -> list[TestEntry]:
+    """Return one entry for all visible hardening tests without points, if there are any."""
+    visible = [test for test in lab.reported if test.name not in hidden]
+    if not (tests := summarized_tests(visible)):
+        return []
+    entry = TestEntry(
+        name="hardening (optional)",
+        number=str(number),
+        score=0,
+        max_score=0,
+        output=describe_hardening(lab.lab, visible),
+        visibility=visibility,
+        output_format="text",
+        name_format="text",
+        status="passed" if all(test.verdict is Verdict.PASS for test in tests) else "failed",
+    )
+    return [entry]
 
 
 def _build_overview(

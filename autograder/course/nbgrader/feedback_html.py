@@ -13,6 +13,7 @@ from autograder.base.verdict import LabVerdict, TestVerdict, Verdict
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.runner.grade_one import GradingResult, GradingStatus
 from autograder.grading.tests import sum_up
+from autograder.report.hardening import describe_hardening
 from autograder.report.page import (
     NAME,
     failures,
@@ -121,6 +122,8 @@ def _render_overview(lab: LabVerdict) -> str:
         for heading, (first, *_) in list_problems(lab.lab, lab.reported)
     ]
     items = [*problems, *finding_lines(lab.reported)]
+    if hardening := describe_hardening(lab.lab, lab.reported, in_terminal=False):
+        items.append(hardening)
     return f"<div>{_render_section(f'Tests: {describe_total(lab)}', items)}</div>"
 
 

@@ -15,8 +15,9 @@ from autograder.grading.course_points import with_cap
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.events import Help, StepReport
 from autograder.report.failure_text import split_fields, with_extra
+from autograder.report.hardening import explained_tests, summarized_tests
 from autograder.report.page import fold, fold_debugger, render_fields, render_problems, render_rules
-from autograder.report.progress import describe_own_layers
+from autograder.report.progress import optional_step_lines
 from autograder.report.render.html import render_prose
 from autograder.report.short_report import advice_lines
 from autograder.report.summary import (
@@ -102,19 +103,24 @@ class ResultsTable:
 
     @property
     def failed(self) -> list[TestVerdict]:
-        """The verdicts other than PASS, in test order, with the optional tests last."""
-        failed = [verdict for verdict in self.decided if verdict.verdict is not Verdict.PASS]
+        """The verdicts other than PASS, in test order, with the optional tests last.
+
+        Hardening tests are left out if they get only their one line.
+        """
+        failed = [t for t in explained_tests(self.decided) if t.verdict is not Verdict.PASS]
         return sorted(failed, key=lambda verdict: not verdict.counts)
 
     @property
     def explained(self) -> list[TestVerdict]:
         """The verdicts whose failures are shown: in the middle of a lab, those of the present step."""
-        return [t for t in self.decided if not self.progress or t.name in self.progress.shown]
+        tests = explained_tests(self.decided)
+        return [t for t in tests if not self.progress or t.name in self.progress.shown]
 
     def _remarks(self) -> list[str]:
         """Return the lines between the score and the problems."""
-        own_layers = describe_own_layers(self.lab, self.decided)
-        return self.progress.lines if self.progress else [own_layers] * bool(own_layers)
+        if self.progress:
+            return self.progress.lines
+        return optional_step_lines(self.lab, self.decided, in_terminal=False)
 
     def summary(self) -> str:
         """Return one line with the progress and the points so far."""
@@ -123,7 +129,7 @@ class ResultsTable:
         if not self.tests:
             return f"{self.lab}: {self.state}"
         decided = self.decided
-        passed = Counter(test.counts for test in decided if test.verdict is Verdict.PASS)
+        passed = Counter(t.counts for t in explained_tests(decided) if t.verdict is Verdict.PASS)
         points, max_points = sum(test.points for test in decided), sum(self.tests.values())
         parts = []
         if graded := len(self.tests) - len(self.optional):
@@ -136,10 +142,9 @@ class ResultsTable:
             elif cause and lab.broken_guarantees and self.safety_cap < NO_CAP:
                 cause += f", which caps the assignment's tests at {self.safety_cap:g}%"
             parts.append(f"{passed[True]} of {graded} tests passed, {describe_points(lab)}{cause}")
-        if self.optional and not any(test.counts for test in self.failed):
-            parts.append(
-                f"{passed[False]} of {counted(len(self.optional), 'optional test')} passed"
-            )
+        optional = len(self.optional) - len(summarized_tests(decided))
+        if optional and not any(test.counts for test in self.failed):
+            parts.append(f"{passed[False]} of {counted(optional, 'optional test')} passed")
         if self.state == "done" and (skipped := len(self.tests) - len(decided)):
             parts.append(f"{counted(skipped, 'test')} {AFTER_LOOP}")
         text = f"{self.lab}: {'; '.join(parts)}"

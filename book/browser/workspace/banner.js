@@ -4,7 +4,7 @@ import { progressOf } from "../passes.js";
 import { runButton } from "../python.js";
 import { onChange } from "../storage.js";
 import { terminalNote } from "../terminal.js";
-import { count, lab, required, runnable, scored } from "./lab.js";
+import { count, lab, required, runnable, scored, testsOfAllSteps } from "./lab.js";
 import { showPane } from "./layout.js";
 import { inState, isUnfinished, problemsOf, tallyOf, unsolved } from "./results.js";
 
@@ -22,7 +22,7 @@ const counted = required(Object.keys(lab.tests));
  * @returns {string[]}
  */
 export function testsToConfirm(progress) {
-  const old = Object.keys(lab.tests).filter((name) => progress.old.has(name) || progress.released.has(name));
+  const old = testsOfAllSteps.filter((name) => progress.old.has(name) || progress.released.has(name));
   return unsolved(counted, progress).length || !required(old).length ? [] : old;
 }
 

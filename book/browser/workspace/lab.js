@@ -5,7 +5,9 @@ export const byId = (id) => document.getElementById(id);
 export const baseName = (file) => file.split("/").at(-1);
 export const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
 
-if (lab.ending) lab.ending.tests = Object.keys(lab.tests);
+// Hardening tests run only in their own step, so that their failures are never the lab's problems.
+export const testsOfAllSteps = Object.keys(lab.tests).filter((name) => !lab.tests[name].hardening);
+if (lab.ending) lab.ending.tests = testsOfAllSteps;
 export const stepsAndEnding = lab.ending ? [...lab.steps, lab.ending] : lab.steps;
 
 export const runnable = (names) => names.filter((name) => !lab.terminal.includes(name));

@@ -8,7 +8,7 @@ import { setUpBackup } from "./backup.js";
 import { isLabFinished, setUpGameBanner } from "./banner.js";
 import { openDialog } from "./dialog.js";
 import { currentOwnFile, restoreCursor, revealFunction, saveCursor, setUpFiles, showFilesOf } from "./files.js";
-import { byId, handout, lab, stepsAndEnding } from "./lab.js";
+import { byId, handout, lab, stepsAndEnding, testsOfAllSteps } from "./lab.js";
 import { setAddress, setUpLayout, showPane } from "./layout.js";
 import { interruptGame, isPlaying, isStub, openGame, replay, setUpPlay } from "./play.js";
 import { isUnfinished } from "./results.js";
@@ -34,10 +34,10 @@ function open(next) {
   showFilesOf(step);
 }
 
-// Run every test, and then open the first step that failed, unless the reader has typed or gone elsewhere meanwhile.
+// Run every step but hardening, and then open the first step that failed, unless the reader has typed or gone elsewhere meanwhile.
 async function runAllSteps() {
   const place = () => JSON.stringify([step.id, allFiles()]), before = place();
-  const failed = await runTests(Object.keys(lab.tests));
+  const failed = await runTests(testsOfAllSteps);
   const first = lab.steps.find(({ tests }) => tests.some((name) => failed.includes(name)));
   if (!first || first === step || place() !== before || document.body.dataset.pane !== "tests") return;
   open(first);

@@ -14,7 +14,7 @@ from string import Template
 import msgspec
 from bs4 import BeautifulSoup
 
-from autograder.base.catalog import LABS, SUITES, own_files
+from autograder.base.catalog import LABS, RENAMED_TESTS, SUITES, own_files
 from autograder.base.main_path import MAIN_LABS, WARM_UP_PAGE, lab_label
 from autograder.base.sanitize import script_json
 from autograder.cluster.runner.decorators import Citation, citations_of
@@ -79,6 +79,11 @@ class Workspace:
         """The tests that don't count toward the reader's progress."""
         names = self.names
         return [t.name for t in all_tests(LABS[self.lab]) if t.name in names and not t.counts]
+
+    @property
+    def uncounted(self) -> list[str]:
+        """The optional tests, and the former ones whose passes a browser may have saved."""
+        return [*self.optional, *RENAMED_TESTS.get(self.lab, ())]
 
     @property
     def tests(self) -> list[str]:
@@ -147,7 +152,7 @@ def lab_index(workspaces: list[Workspace]) -> dict[str, object]:
             "isMain": each.name in (FIRST, *MAIN_LABS),
             "next": each.next,
             # Progress is saved per lab. Listing every workspace's tests would enlarge all pages.
-            "only" if each.name == FIRST else "except": first_tests.get(each.lab, each.optional),
+            "only" if each.name == FIRST else "except": first_tests.get(each.lab, each.uncounted),
         }
         for each in workspaces
     ]
@@ -198,6 +203,7 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
             "guarantee": listed[name].promise,
             "rules": [a for each in citations_of(listed[name].function) for a in anchors(each)],
             "optional": not listed[name].counts,
+            "hardening": listed[name].is_hardening,
         }
         for name in workspace.names
     }
