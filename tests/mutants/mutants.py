@@ -18,6 +18,8 @@ or deviates, so no test of its suite may call it unsafe. If the bug itself cause
 `crashes` lists the types of the exceptions, with "other" for an error without one, such as an
 infinite loop.
 
+A mutant that only hardening tests catch must pass all tests with points; see `test_core.py`.
+
 With `processes = true`, the mutant never runs on the inline host. With `design = "NAME"`, the edits
 apply to the alternative solution `tests/suites/designs/NAME` instead of the reference. A mutant for
 tests on the student's own layers may edit a lower lab.
