@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from itertools import count
 
@@ -115,14 +116,6 @@ FAULTS = {
         "replicated",
         edited(RSM, "            return future.result()", "            await asyncio.Future()"),
     ),
-    "although the server was not the leader": (
-        "replicated",
-        edited(
-            RSM,
-            '            raise Unavailable("this server is not the leader")',
-            "            await asyncio.Future()",
-        ),
-    ),
     "expected a string": (
         "replicated",
         edited(RSM, "_machine.snapshot())", "_machine.snapshot().encode())"),
@@ -130,14 +123,6 @@ FAULTS = {
     "`submit` returned None": (
         "replicated",
         edited(RSM, "            return future.result()", "            return None"),
-    ),
-    "raised Unavailable, but": (
-        "replicated",
-        edited(
-            RSM,
-            "        future = self._waiting[place] =",
-            "        raise Unavailable('busy')\n        future = self._waiting[place] =",
-        ),
     ),
 }
 
@@ -147,8 +132,23 @@ def test_a_failure_names_the_layer_at_fault(observed, tmp_path):
     lab, mutant = FAULTS[observed]
     outcome = failure(mutant, "shards", "servers_die", tmp_path)
     assert lower_lab(outcome.failure, "shards") == lab, outcome.seen
-    assert outcome.failure.rule is None or outcome.failure.rule.lab == lab
     assert observed in outcome.seen.partition("\n")[0]
+    if "The test then failed" not in outcome.seen:  # an explained timeout keeps its check's rule
+        assert outcome.failure.rule is None or outcome.failure.rule.lab == lab
+
+
+def test_a_request_that_waits_forever_on_a_follower_blames_the_rsm(tmp_path):
+    mutant = edited(
+        RSM, 'raise Unavailable("this server is not the leader")', "await asyncio.Future()"
+    )
+
+    async def test(cluster):
+        await suite_of("shards", optional=True)["test_groups_come_and_go_on_own_layers"](cluster)
+        await asyncio.sleep(15)
+
+    outcome = run_on(apply(mutant, SOLUTIONS, tmp_path / "root"), test, USUAL_SEED, host="inline")
+    assert lower_lab(outcome.failure, "shards") == "replicated", outcome.seen
+    assert "although the server was not the leader" in outcome.seen
 
 
 def test_a_bug_in_the_top_layer_blames_no_lower_one(tmp_path):

@@ -29,7 +29,7 @@ async def start_group(
         partial(diagnose_group, cluster),
         partial(diagnose_history, cluster),
     ]
-    return SimulatedGroup(cluster, harness.servers)
+    return SimulatedGroup(cluster, harness.servers, checks_quorum=True)
 
 
 async def start_own(

@@ -1,8 +1,10 @@
 """A fake Raft with Raft's interface, for which the test decides the leader and which entries commit.
 
 It runs no consensus protocol. The test sends it *orders*, such as ("follow", term), which bypass
-the network, and it reports each change back. It may do anything that a correct Raft may do, such as
-skip an index or step down within a term.
+the network, and it reports each change back. Like a real Raft, it may skip an index.
+
+Three behaviors are hardening inputs, which occur only if a test asks for them: a full disk, stepping down
+within a term, and `apply` during `submit` in a group of one.
 
 Its reports convert some values that a real Raft rejects, such as a UUID. That causes only a warning,
 because a program that tolerates the conversion keeps its points.

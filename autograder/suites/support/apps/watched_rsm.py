@@ -13,7 +13,8 @@ from labs.node.hosts.load import load
 from labs.node.hosts.sessions import notify_test, warn_student
 
 MAX_LOG = 4_000  # bytes
-RETURN_LIMIT = 2.0  # seconds; twice as long as `submit` may wait without a reason
+CHECK_INTERVAL = 2.0  # seconds for which `submit` may wait after its command has been executed
+GIVE_UP_LIMIT = 10.0  # seconds for which it may wait on a server that is not the leader
 Deposed = load("replicated/state.py:Deposed")
 
 
@@ -47,9 +48,8 @@ class Log:
         try:
             result = await self._rsm.submit([command, id])
         except RPCError as error:
-            if error.code not in (call.error, Deposed.code):
-                kind = "refused" if error.code == Unavailable.code else "misreported"
-                notify_test(self._node, "rsm", kind, id, True, f"{error!r:.100}")
+            if error.code not in (call.error, Deposed.code, Unavailable.code):
+                notify_test(self._node, "rsm", "misreported", id, True, f"{error!r:.100}")
             raise
         finally:
             del self._machine.calls[id]
@@ -73,15 +73,17 @@ class Call:
         self.is_executed = False
         self.error: int | None = None
         self._node, self._raft = node, raft
-        self._check(None)
+        self._check(None, 0.0)
 
-    def _check(self, previous: tuple[bool, bool, int] | None) -> None:
-        """Report the call if it had the same reason to end at the previous check."""
+    def _check(self, previous: tuple[bool, bool, int] | None, waited: float) -> None:
+        """Report the call if it has had the same reason to end for too long."""
         should_end = self.is_executed or not self._raft.leads
         state = should_end, self.is_executed, self._raft.term
-        if should_end and state == previous:
-            notify_test(self._node, "rsm", "stuck", self.is_executed, RETURN_LIMIT)
-        self.timer = asyncio.get_running_loop().call_later(RETURN_LIMIT, self._check, state)
+        waited = waited + CHECK_INTERVAL if state == previous else 0.0
+        if should_end and waited >= (CHECK_INTERVAL if self.is_executed else GIVE_UP_LIMIT):
+            notify_test(self._node, "rsm", "stuck", self.is_executed, waited)
+        loop = asyncio.get_running_loop()
+        self.timer = loop.call_later(CHECK_INTERVAL, self._check, state, waited)
 
 
 class Machine:

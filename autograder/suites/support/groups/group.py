@@ -15,7 +15,6 @@ _REPLY_TYPES = "get_ok", "put_ok"
 # Seconds for an operation on an unreliable network. A correct clerk can take ten seconds to try every
 # server there, and one in five of its calls to the leader is lost.
 LOSSY_OPERATION_LIMIT = 120.0
-_MAX_REQUEST_RATE = 100  # per second and operation, in the handouts of `replicated` and `shards`
 _POLL_INTERVAL = 0.02  # seconds between two searches of the trace for the leader
 _THINK_TIME = 0.1  # mean seconds between two operations of a client
 
@@ -24,6 +23,7 @@ class Group:
     """The servers `n1`, `n2`, ... of one replica group, and the faults that a test can inject."""
 
     operation_limit = OPERATION_TIMEOUT  # seconds, for the clerks that are started later
+    max_request_rate = 1_000  # per second and operation, which only a busy loop exceeds
 
     def __init__(self, cluster: Cluster, servers: Sequence[Server]) -> None:
         self.cluster = cluster
@@ -52,7 +52,7 @@ class Group:
     def clerk(self, session: Session, *, lenient: bool = False) -> Clerk:
         """Return a handle for a client, with the limits that apply to this kind of group."""
         clerk = Clerk(self.cluster, session, tolerates_maybe=lenient)
-        clerk.max_rate, clerk.timeout = _MAX_REQUEST_RATE, self.operation_limit
+        clerk.max_rate, clerk.timeout = self.max_request_rate, self.operation_limit
         return clerk
 
     async def settle(self) -> None:

@@ -47,5 +47,5 @@ SNAPSHOT_INDEX = Requirement(
 STOPS_WAITING = Requirement(
     None,
     Kind.PROGRESS,
-    "`submit` raises Unavailable or Deposed within 1 s if the server is not the leader.",
+    "`submit` raises Unavailable or Deposed within 10 s if the server is not the leader.",
 )

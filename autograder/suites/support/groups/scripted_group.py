@@ -113,7 +113,7 @@ class ScriptedGroup(ABC):
     async def step_down(self, *steps: Step, within_term: bool = False) -> None:
         """Make the leader a follower, and have its fake Raft execute `steps` immediately afterward.
 
-        The term increases unless `within_term` is true.
+        The term increases unless `within_term` is true, which only a hardening test may ask for.
         """
         self.term += not within_term
         self.cluster.injected(f"{self.leader.id} steps down{' within its term' * within_term}")
@@ -229,8 +229,8 @@ async def stay(group: ScriptedGroup) -> None:
 
 
 async def _reelect(group: ScriptedGroup) -> None:
-    """Have the leader step down within its term, and elect it again."""
-    await group.step_down(within_term=True)
+    """Have the leader step down, and elect it again."""
+    await group.step_down()
     await group.elect(group.leader)
 
 

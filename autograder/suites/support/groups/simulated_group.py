@@ -26,11 +26,17 @@ class SimulatedGroup(Group):
 
     It reacts to events and never polls, so an idle group costs nothing. It notices a server's crash
     whatever the cause. Like a real Raft, it begins some terms with a no-op entry, lets followers lag,
-    sends them snapshots, and lets a leader without a majority step down within its term.
+    and sends them snapshots.
+
+    As in the Raft paper, a leader steps down only when it learns of a later term. With `checks_quorum`, a
+    leader that has lost its majority also steps down within its term, which is a hardening input.
     """
 
-    def __init__(self, cluster: Cluster, servers: Sequence[Server]) -> None:
+    def __init__(
+        self, cluster: Cluster, servers: Sequence[Server], *, checks_quorum: bool = False
+    ) -> None:
         super().__init__(cluster, servers)
+        self._checks_quorum = checks_quorum
         self.leader: Server | None = None
         self._partitioned: set[Server] = set()  # the servers that cannot reach a majority
         self._leading = asyncio.Event()
@@ -95,7 +101,8 @@ class SimulatedGroup(Group):
             if member.applied is not None
         }
         if self.leader is not None and self.leader not in reachable:
-            self._spawn(self._check_quorum(self.leader, self._term))
+            if self._checks_quorum:
+                self._spawn(self._check_quorum(self.leader, self._term))
             self.leader = None
             self._leading.clear()
         self._changed.set()
@@ -119,7 +126,7 @@ class SimulatedGroup(Group):
     async def _lead(self, server: Server) -> None:
         """Make a server the leader, and commit its entries until it loses leadership."""
         random = self.cluster.random
-        steps: list[Step] = [("follow", self._term)] if server in self._claimed_terms else []
+        steps: list[Step] = self._depose(server)
         self._term += 1
         self._last += random.random() < 0.5  # a no-op entry, which is never applied
         self.leader, self._claimed_terms[server] = server, self._term
@@ -161,12 +168,19 @@ class SimulatedGroup(Group):
         """Return the instructions for a server's fake Raft that bring it up to date with the log."""
         if server is self.leader:
             return server.catch_up_orders(self._log)
-        steps: list[Step] = []
-        if self._claimed_terms.pop(server, None) is not None:
-            steps.append(("follow", self._term))
+        steps = self._depose(server)
         if self.leader is not None and (saved := self.leader.saved).last > (server.applied or 0):
             return [*steps, ("restore", *saved), *apply_after(self._log, saved.last)]
         return steps + server.catch_up_orders(self._log)
+
+    def _depose(self, server: Server) -> list[Step]:
+        """Return the instruction that makes a server step down, if it believes that it leads."""
+        term = self._claimed_terms.pop(server, None)
+        if term is None:
+            return []
+        if term == self._term and not self._checks_quorum:
+            return [("follow", term + 1)]  # the next election has begun
+        return [("follow", self._term)]
 
     async def _order(self, server: Server, *steps: Step) -> None:
         with suppress(SessionLost):  # it has crashed, which `_update` handles

@@ -158,7 +158,9 @@ class Request(PendingOperation):
             raise self._unexpected(outcome, expected, *allowed)
         return outcome
 
-    async def expect_error(self, *others: Outcome, because: str, definite: bool = True) -> None:
+    async def expect_error(
+        self, *others: Outcome, because: str, definite: bool = True, within: float = REPLY_LIMIT
+    ) -> None:
         """Require an error such as `Unavailable` or `Deposed`, or one of the `others`.
 
         Errors that reveal the store's contents, such as `KeyDoesNotExist`, don't count.
@@ -167,10 +169,11 @@ class Request(PendingOperation):
             others: Outcomes that are also allowed.
             because: The reason to give in the failure message.
             definite: Whether the error may state that the request was not executed.
+            within: The seconds to wait for the outcome.
         """
         names = [*map(describe, others), "an error" if definite else "Deposed"]
         expected = _with_reason(" or ".join(names), because)
-        outcome = await self.outcome(REPLY_LIMIT, expected)
+        outcome = await self.outcome(within, expected)
         if outcome not in others and not _is_service_error(outcome, definite):
             errors = (DEPOSED, UNAVAILABLE) if definite else (DEPOSED,)
             raise self._unexpected(outcome, expected, *others, *errors)

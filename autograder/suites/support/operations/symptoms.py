@@ -8,9 +8,11 @@ A shared check knows what it observed, but not the calling lab's rules. So it ra
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 
 from autograder.checkers import Operation
+from autograder.cluster.runner.violation import cite_symptom
 from autograder.testkit import Cluster, Requirement, Violation
 
 
@@ -49,3 +51,16 @@ def declare_symptoms(cluster: Cluster, requirements: Mapping[Symptom, Requiremen
     """Set the requirement that each symptom breaks, unless the failed check cites its own."""
     for symptom, requirement in requirements.items():
         cluster.trace.symptoms[symptom] = requirement.record({})
+
+
+@contextmanager
+def citing(requirements: Mapping[Symptom, Requirement]) -> Iterator[None]:
+    """Cite these requirements, instead of the declared ones, for the symptoms in a `with` block.
+
+    Unlike `Requirement.checking`, this distinguishes a wrong result from an error reply.
+    """
+    try:
+        yield
+    except OperationFailed as error:
+        cite_symptom(error, {symptom: each.record({}) for symptom, each in requirements.items()})
+        raise

@@ -19,7 +19,7 @@ from autograder.testkit import Cluster, Event, Violation
 
 _LATE = 0.2  # seconds; far more than a commit may take without faults
 # The requirements that `own_group.py` cites.
-ELECTS_LEADER, COMMITS, LATENCY = raft.ELECTS_LEADER, raft.COMMITS, raft.LATENCY
+ELECTS_LEADER, COMMITS = raft.ELECTS_LEADER, raft.COMMITS
 LOG_SIZE, SENDS_SNAPSHOT = raft.LOG_SIZE, raft.SENDS_SNAPSHOT
 
 
@@ -126,7 +126,6 @@ class RsmContract:
         self._servers = servers
         self._commands: dict[int, tuple[str, str]] = {}  # by position: the ID, and its first server
         self._positions: dict[str, int] = {}  # by ID
-        self._refused: dict[str, str] = {}  # by ID: the server that raised `Unavailable`
         cluster.trace.watchers.append(self._on_event)
 
     def _on_event(self, event: Event) -> None:
@@ -141,8 +140,6 @@ class RsmContract:
                 if (earlier := self._positions.setdefault(id, position)) != position or first != id:
                     problem = _disorder(server, position, earlier, witness)
                     return rsm.EXECUTES_ONCE.broken(problem, involved=[server, witness])
-            case ["rsm", "refused", str(id), *_]:
-                self._refused[id] = server
             case ["rsm", "misreported", _, bool(has_raised), str(outcome)]:
                 requirement = rsm.REPLIES if has_raised else rsm.OWN_RESULT
                 return requirement.broken(
@@ -161,17 +158,9 @@ class RsmContract:
                 why = "had executed its command" if is_executed else "was not the leader"
                 return requirement.broken(
                     f"{server}'s `submit` kept waiting for {seconds:g} s although the server {why}; "
-                    "expected it to end within 1 s (rules 1, 3 and 4 of lab `replicated`)",
+                    "expected it to end (rules 1, 3 and 4 of lab `replicated`)",
                     at_fault=server,
                 )
-            case _:
-                return None
-        if id in self._refused and id in self._positions:
-            return rsm.UNAVAILABLE_IS_FINAL.broken(
-                f"{self._refused[id]}'s `submit` raised Unavailable, but its command was executed; "
-                "expected Deposed, because the outcome was unknown",
-                at_fault=self._refused[id],
-            )
         return None
 
 

@@ -12,7 +12,6 @@ from typing import Any
 from autograder.base.catalog import SUITES
 from autograder.cluster.errors import Unfinished
 from autograder.suites.raft.harness.timing import (
-    COMMIT_LIMIT,
     ELECTION_LIMIT,
     LOSSY_ELECTION_LIMIT,
     MAX_HEARTBEAT_GAP,
@@ -23,14 +22,13 @@ from autograder.suites.support.groups.group import Group
 from autograder.suites.support.own_layers.monitors import (
     COMMITS,
     ELECTS_LEADER,
-    LATENCY,
     LOG_SIZE,
     SENDS_SNAPSHOT,
     RaftContract,
     RsmContract,
 )
-from autograder.suites.support.own_layers.repeats import BrokenContract, use_labs
-from autograder.testkit import Cluster, Event, Session, SessionLost, Violation, within
+from autograder.suites.support.own_layers.repeats import BrokenContract, Stall, use_labs
+from autograder.testkit import Cluster, Event, Session, SessionLost, within
 
 OWN_LOG = {"$class": f"{SUITES}/support/apps/watched_rsm.py:Log"}
 _WATCHED_RAFT = {"$class": f"{SUITES}/support/apps/watched_raft.py:Raft"}
@@ -175,47 +173,71 @@ class OwnGroup(Group):
             # Losses can make slow layers fall behind their clients' retries for good.
             if self._network_faults and self.cluster.now - self._network_was_whole > _LOSS_LIMIT:
                 self.cluster.network.heal()
-            if not self._network_faults and (stall := self._find_stall(_CALM_STALL_LIMIT)):
-                self.cluster.engine.fail(BrokenContract("raft", stall))
+            if not self._network_faults:
+                self._check_raft_progress()
 
-    def _find_stall(self, limit: float) -> Violation | None:
-        """Describe how Raft has stalled for `limit` seconds with a connected majority, or return None."""
-        up, now, raft = [server.id for server in self.reachable], self.cluster.now, self._raft
-        if not up or now - self._last_fault <= limit:
-            return None
-        is_alone, entry = len(self.servers) == 1, raft.waiting  # a lone leader sends no heartbeats
-        leaderless = now - max(self._last_fault, *(raft.last_led.get(id, 0) / 1e6 for id in up))
-        if leaderless > limit and not (is_alone and raft.last_led):
-            return ELECTS_LEADER.broken(
-                f"{', '.join(up)} had no leader for {leaderless:.0f} s; expected one within "
-                f"{ELECTION_LIMIT:g} s, because a majority can communicate",
-                involved=up,
-            )
-        if entry is None or now - entry.time <= limit:
-            return None
-        if entry.server in up and (is_alone or raft.latest_leader == (entry.term, entry.server)):
-            return COMMITS.broken(
-                f"{entry}, and no server has applied it in the {now - entry.time:.0f} s "
-                "since; expected a majority to commit it",
-                involved=[entry.server],
-            )
-        return None
+    def _check_raft_progress(self) -> None:
+        if stall := self._find_missing_leader(_CALM_STALL_LIMIT):
+            requirement = ELECTS_LEADER
+        elif stall := self._find_missing_commit(_CALM_STALL_LIMIT):
+            requirement = COMMITS
+        else:
+            return
+        violation = requirement.broken(stall.sentence, involved=stall.involved)
+        self.cluster.engine.fail(BrokenContract("raft", violation))
 
-    def _diagnose(self) -> Violation | None:
+    def _calm_majority(self, seconds: float) -> list[str]:
+        """Return the servers of a connected majority, if no fault has begun or ended for `seconds`."""
+        is_calm = self.cluster.now - self._last_fault > seconds
+        return [server.id for server in self.reachable] if is_calm else []
+
+    def _find_missing_leader(self, limit: float) -> Stall | None:
+        up, raft = self._calm_majority(limit), self._raft
+        if not up or (
+            len(self.servers) == 1 and raft.last_led
+        ):  # a lone leader sends no heartbeats
+            return None
+        since = max(self._last_fault, *(raft.last_led.get(id, 0) / 1e6 for id in up))
+        if (leaderless := self.cluster.now - since) <= limit:
+            return None
+        return Stall(
+            f"{', '.join(up)} had no leader for {leaderless:.0f} s; expected one within "
+            f"{ELECTION_LIMIT:g} s, because a majority can communicate",
+            up,
+        )
+
+    def _find_missing_commit(self, limit: float) -> Stall | None:
+        entry = self._raft.waiting
+        if entry is None or entry.server not in self._calm_majority(limit):
+            return None
+        waited = self.cluster.now - entry.time
+        leads = len(self.servers) == 1 or self._raft.latest_leader == (entry.term, entry.server)
+        if waited <= limit or not leads:
+            return None
+        return Stall(
+            f"{entry}, and no server has applied it in the {waited:.0f} s since; expected a majority "
+            "to commit it",
+            [entry.server],
+        )
+
+    def _find_slow_commit(self) -> Stall | None:
+        if self._raft.late is None or self._network_faults:
+            return None
+        entry, applied = self._raft.late
+        if entry.time < self._last_fault + ELECTION_LIMIT:
+            return None
+        return Stall(
+            f"{entry}, and applied it only after {applied - entry.time:.1f} s; expected a prompt "
+            "commit, because the network had no faults",
+            [entry.server],
+        )
+
+    def _diagnose(self) -> Stall | None:
         """Describe a stall or a slow commit that may explain a timeout, or return None."""
-        stall, late = self._find_stall(ELECTION_LIMIT), self._raft.late
-        if (
-            stall
-            or not late
-            or self._network_faults
-            or late[0].time < self._last_fault + ELECTION_LIMIT
-        ):
-            return stall
-        entry, applied = late
-        return LATENCY.broken(
-            f"{entry}, and applied it only after {applied - entry.time:.1f} s; expected a commit "
-            f"within {1000 * COMMIT_LIMIT:g} ms, because the network had no faults",
-            involved=[entry.server],
+        return (
+            self._find_missing_leader(ELECTION_LIMIT)
+            or self._find_missing_commit(ELECTION_LIMIT)
+            or self._find_slow_commit()
         )
 
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Coroutine
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 from weakref import WeakSet
 
 from msgspec.structs import replace
@@ -20,7 +20,12 @@ from autograder.cluster.runner.decorators import ON_OWN_LAYERS, citations_of
 from autograder.cluster.runner.diagnosis import diagnose
 from autograder.cluster.runner.ending import failure_message
 from autograder.cluster.runner.task_report import is_timeout
-from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
+from autograder.cluster.runner.violation import (
+    attach_record,
+    explained,
+    mistake_then_symptom,
+    record_of,
+)
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.testkit import Cluster, Failure, Kind, NodeFault, Violation, optional
 
@@ -73,8 +78,15 @@ class BrokenContract(Violation):
         attach_record(self, replace(failure, files=(file,) if file else files))
 
 
+class Stall(NamedTuple):
+    """A description of a Raft group's lack of progress, and the servers that it concerns."""
+
+    sentence: str
+    involved: list[str]
+
+
 class Attribution:
-    """The diagnosis that adds the responsible layer to a failure.
+    """The diagnosis that adds the responsible layer to a failure. The rule and the kind stay the check's.
 
     Attributes:
         labs: The student's lower labs that the run uses.
@@ -86,7 +98,7 @@ class Attribution:
     def __init__(self, cluster: Cluster) -> None:
         self.labs: list[str] = []
         self.monitored: list[str] = []
-        self.diagnoses: list[Callable[[], Violation | None]] = []
+        self.diagnoses: list[Callable[[], Stall | None]] = []
         self._cluster = cluster
 
     def __call__(self, error: Exception) -> None:
@@ -112,8 +124,8 @@ class Attribution:
             )
         stalls = (find() for find in self.diagnoses) if is_timeout(error) else ()
         if stall := next(filter(None, stalls), None):
-            stall.args = (mistake_then_symptom(str(stall), failure_message(error)),)
-            return BrokenContract("raft", self._restate(stall))
+            message = mistake_then_symptom(stall.sentence, failure_message(error))
+            return BrokenContract("raft", explained(error, message, (), involved=stall.involved))
         names = " and ".join(LAYERS[lab][0] for lab in self.monitored)
         return self._restate(
             cause, f"(The checks of your {names} found no fault, so look first at this lab.)"
