@@ -20,7 +20,7 @@ class Clerk:
         raise NotImplementedError("Clerk.get is not implemented")
 
     async def put(self, key: str, value: str) -> None:
-        """Set the key's value. A put that is canceled may still take effect."""
+        """Set the key's value."""
         raise NotImplementedError("Clerk.put is not implemented")
 
     # Your code here.

@@ -37,7 +37,7 @@ class Clerk:
         # END SOLUTION
 
     async def put(self, key: str, value: str) -> None:
-        """Set the key's value. A put that is canceled may still take effect."""
+        """Set the key's value."""
         # BEGIN SOLUTION
         latest = await self._query(key)
         # Any concurrent or abandoned put may have the same counter, even one of this clerk.

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from typing import Unpack
 
 from autograder.base.wording import short
 from autograder.cluster.runner.rejected import Receipt
-from autograder.cluster.runner.violation import mistake_then_symptom, record_of
-from autograder.suites.quorum import requirements as req
+from autograder.cluster.runner.violation import Facts, explained, mistake_then_symptom, record_of
 from autograder.suites.quorum.harness.fakes import (
     EMPTY,
     Entry,
@@ -21,11 +21,9 @@ from autograder.testkit import Cluster, Kind, Message, NodeFault, Violation
 _SILENCE = 1_000_000  # microseconds; far more than a replica may take
 
 
-def explained(symptom: Exception, cause: Violation) -> Violation:
-    """Return a failure with both messages and the record of the cause."""
-    sentence = mistake_then_symptom(str(cause), symptom)
-    evidence = symptom.evidence if isinstance(symptom, Violation) else ()
-    return Violation(sentence, evidence).with_record(record_of(cause))
+def with_mistake(error: Exception, mistake: str, **facts: Unpack[Facts]) -> Violation:
+    """Return the failure with an earlier mistake in front of its message."""
+    return explained(error, mistake_then_symptom(mistake, error), **facts)
 
 
 def find_cause(cluster: Cluster, replicas: Collection[str], error: Exception) -> Violation | None:
@@ -37,13 +35,14 @@ def find_cause(cluster: Cluster, replicas: Collection[str], error: Exception) ->
         return None
     find = _altered_data if record and record.kind is Kind.SAFETY else _missing_reply
     try:
-        cause = find(cluster, replicas)
+        return find(cluster, replicas, error)
     except NodeFault:  # a malformed request
         return None
-    return cause and explained(error, cause)
 
 
-def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | None:
+def _altered_data(
+    cluster: Cluster, replicas: Collection[str], error: Exception
+) -> Violation | None:
     """Find a key, value or entry that a program sent although it had never received it."""
     strings = {"", *(text for operation in cluster.history for text in operation.args)}
     requests: dict[tuple[str, int | None], QueryRequest | StoreRequest] = {}
@@ -59,14 +58,14 @@ def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | No
             for name, text in fields.items():
                 if text not in strings:
                     sentence = f"{sender} sent the {name} {short(text)}, which no operation has"
-                    return req.KEEPS_STRINGS.broken(sentence, at_fault=sender, rejected=message)
+                    return with_mistake(error, sentence, at_fault=sender, rejected=message)
         elif (query := requests.get((message.dest, message.in_reply_to))) and (
             entry := reply_in(message)
         ):
             strings.add(entry.value)
             if sender in cluster.members and entry != EMPTY and (query.key, entry) not in stored:
-                broken = req.DURABLE if cluster.members[sender].starts > 1 else req.KEEPS_HIGHEST
-                return broken.broken(
+                return with_mistake(
+                    error,
                     f"{sender} reported {entry} for key {short(query.key)}, which no Store had",
                     at_fault=sender,
                     rejected=message,
@@ -74,7 +73,9 @@ def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | No
     return None
 
 
-def _missing_reply(cluster: Cluster, replicas: Collection[str]) -> Violation | None:
+def _missing_reply(
+    cluster: Cluster, replicas: Collection[str], error: Exception
+) -> Violation | None:
     """Find a request that a running replica rejected or never answered."""
     waiting: dict[tuple[str, str, int | None], tuple[int, Message]] = {}
     for event in cluster.trace.events:
@@ -89,11 +90,11 @@ def _missing_reply(cluster: Cluster, replicas: Collection[str]) -> Violation | N
             type = request.type if request else ""
             if type and message.type != f"{type}_ok":
                 sentence = f"{message.src} replied to a {type.title()} with {short(message.type)}"
-                return req.REPLIES.broken(sentence, at_fault=message.src, rejected=event)
+                return with_mistake(error, sentence, at_fault=message.src, rejected=event)
     for (replica, _, _), (since, request) in waiting.items():
         if cluster.engine.now - since > _SILENCE:
             sentence = f"{replica} did not reply to a {request.type.title()}"
-            return req.REPLIES.broken(
-                sentence, at_fault=replica, moment=since, rejected=Receipt(request)
+            return with_mistake(
+                error, sentence, at_fault=replica, moment=since, rejected=Receipt(request)
             )
     return None

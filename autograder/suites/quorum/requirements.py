@@ -1,8 +1,9 @@
 """The rules of the `quorum` handout, and the requirements that the suite's checks cite.
 
-The handout's invariants restate rules 1, 3, 4, 5 and 8, so the checks cite those rules.
+The handout's other invariants restate rules 1, 3, 4, 5 and 8, so the checks cite those rules.
 """
 
+from autograder.base.failure import INVARIANTS
 from autograder.testkit import Kind, Requirement, Rule
 
 REPLICAS = Rule("quorum", "Replicas", 1)
@@ -13,6 +14,7 @@ TIMESTAMPS = Rule("quorum", "Timestamps", 5)
 AVAILABILITY = Rule("quorum", "Availability", 6)
 RETRIES = Rule("quorum", "Retries", 7)
 DURABILITY = Rule("quorum", "Durability", 8)
+LINEARIZABILITY = Rule("quorum", "Linearizability", section=INVARIANTS, guarantee="linearizability")
 
 # ---- the replica ---------------------------------------------------------------------------------
 
@@ -26,12 +28,12 @@ KEEPS_HIGHEST = Requirement(
 REPLIES = Requirement(
     REPLICAS,
     Kind.PROGRESS,
-    "A replica replies to every Query with QueryOk and to every Store with StoreOk, within 5 ms.",
+    "A replica replies to every Query with QueryOk and to every Store with StoreOk, within 0.1 s.",
 )
 KEEPS_STRINGS = Requirement(
     STRINGS,
     Kind.SAFETY,
-    "Keys and values can be any string. They stay unchanged, and different keys stay separate.",
+    "An operation on one key affects no other key.",
     "data integrity",
 )
 DURABLE = Requirement(
@@ -95,8 +97,8 @@ HIGHER_TIMESTAMP = Requirement(
 UNIQUE_TIMESTAMP = Requirement(
     TIMESTAMPS,
     Kind.SAFETY,
-    "Different puts of a key have different timestamps, even if they share a clerk or a node, or "
-    "follow a cancellation or a restart.",
+    "Different puts of a key have different timestamps, even if their clerks share a node, or "
+    "a client has restarted.",
     "linearizability",
 )
 ONE_TIMESTAMP = Requirement(
@@ -105,7 +107,6 @@ ONE_TIMESTAMP = Requirement(
     "A put uses one timestamp in all of its Store requests, including retries.",
     "linearizability",
 )
-CANCELABLE = Requirement(TIMESTAMPS, Kind.PROGRESS, "An operation ends when it is canceled.")
 AVAILABLE = Requirement(
     AVAILABILITY,
     Kind.PROGRESS,
@@ -115,28 +116,46 @@ AVAILABLE = Requirement(
 RESENDS = Requirement(
     RETRIES,
     Kind.PROGRESS,
-    "A waiting operation sends its request to each replica that hasn't replied at least every 2 "
-    "s, and returns within 5 s once a quorum replies.",
+    "A waiting operation resends its request, and returns within 30 s once a quorum replies.",
 )
 NEVER_RAISES = Requirement(
     RETRIES,
     Kind.PROGRESS,
-    "An operation waits until it has a quorum, and raises no exception unless it is canceled.",
-)
-RATE = Requirement(
-    RETRIES, Kind.COST, "An operation sends each replica at most 50 requests in any second."
-)
-STOPS = Requirement(
-    RETRIES,
-    Kind.COST,
-    "A clerk stops sending an operation's requests within 5 s after it returns or is canceled.",
+    "An operation waits until it has a quorum, and raises no exception.",
 )
 
 # ---- either program ------------------------------------------------------------------------------
 
 LINEARIZABLE = Requirement(
-    None,
+    LINEARIZABILITY,
     Kind.SAFETY,
     "Operations appear to execute one at a time, each between its call and its return.",
     "linearizability",
+)
+
+# ---- hardening -----------------------------------------------------------------------------------
+
+CANCELABLE = Requirement(
+    TIMESTAMPS,
+    Kind.PROGRESS,
+    "An operation ends when it is canceled.",
+    clause="Canceled operations",
+)
+RESENDS_OFTEN = Requirement(
+    RETRIES,
+    Kind.PROGRESS,
+    "A waiting operation sends its request to each replica that hasn't replied at least every 2 s.",
+    clause="Pace",
+)
+RATE = Requirement(
+    RETRIES,
+    Kind.COST,
+    "An operation sends each replica at most 50 requests in any second.",
+    clause="Pace",
+)
+STOPS = Requirement(
+    RETRIES,
+    Kind.COST,
+    "A clerk stops sending an operation's requests within 5 s after it returns or is canceled.",
+    clause="Finished operations",
 )

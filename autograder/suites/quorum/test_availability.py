@@ -22,18 +22,22 @@ from autograder.suites.quorum.harness.store import (
     start,
     start_clerks,
 )
-from autograder.suites.quorum.scenarios.conditions import (
-    HISTORIES,
-    Case,
-    add_shared_clerk,
-    cancel_put_and_get,
-    new_case,
-)
+from autograder.suites.quorum.scenarios.conditions import HISTORIES, Case, new_case
 from autograder.suites.quorum.scenarios.workload import run_during
 from autograder.suites.support.operations.rates import first_gap
-from autograder.testkit import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
+from autograder.testkit import (
+    GAPS,
+    Cluster,
+    cases,
+    enforces,
+    hardening,
+    pairwise,
+    points,
+    rules,
+    variants,
+)
 
-OUTAGE = 20.0  # seconds
+OUTAGE = 12.0  # seconds
 PAUSE = 300.0  # further seconds of an outage, which pass while the client is paused
 MANY_RETRIES = 1_030  # after which a timeout that doubles each time overflows a float
 MISSED_PUTS = 130  # enough to reach a likely limit on a clerk's open calls
@@ -64,19 +68,16 @@ async def miss_many_puts(case: Case) -> None:
         await asyncio.sleep(MAX_RETRY_INTERVAL)
 
 
-@points(4)
+@points(5)
 @enforces(6)
 @variants(size=sizes((3, 2, 2), (5, 3, 3)))
 async def test_minority_down(cluster: Cluster, size: Sizes) -> None:
     """While any minority of the replicas is down, each operation returns within 0.2 seconds."""
-    store = await start_clerks(cluster, size, clerks=0)
-    await add_shared_clerk(store)
+    store = await start_clerks(cluster, size)
     histories = [(label or "a new key", history) for label, history in HISTORIES.items()]
     histories.append((f"a replica misses {MISSED_PUTS} puts", miss_many_puts))
     for history in cases(cluster, dict(histories[size != THREE :: 2])):  # half for each size
-        await history(case := new_case(store))
-        if history is cancel_put_and_get:  # they may occupy the clerk for as long as they may send
-            await asyncio.sleep(STOP_LIMIT + SLACK)
+        await history(case := new_case(store, store.clerks))
         for number in cluster.rounds(size.n):
             down = (case.ids * 2)[number : number + size.n // 2]
             with cluster.network.isolate(*down):
@@ -100,10 +101,26 @@ async def test_replica_fails_between_phases(cluster: Cluster) -> None:
 @points(3)
 @enforces(4, 7)
 async def test_retries_during_an_outage(cluster: Cluster) -> None:
-    """Without a quorum, an operation retries at least every 2 s and at most 50 times per second.
+    """Without a quorum, an operation never gives up, and it returns once a quorum is reachable."""
+    store = await start_clerks(cluster)
+    [clerk] = store.clerks
+    for arguments, type in cases(cluster, STALLS):
+        with store.only(["n1"], type), store.only(["n1", "n2"], "query"):
+            operation = begin_after_partial_put(store, clerk, arguments)
+            although = f"only n1 could receive its {type.capitalize()}"
+            await operation.must_wait(although, "a second replica", OUTAGE)
+            await cluster.pause(clerk.member)
+            await asyncio.sleep(PAUSE)
+            await cluster.resume(clerk.member)
+            await operation.must_wait(although, "a second replica", FAST)
+        await operation.result(when="once all replicas are reachable")
+    store.check()
 
-    It never gives up, and returns once a quorum is reachable.
-    """
+
+@hardening(1)
+@enforces(7)
+async def test_pace_of_retries(cluster: Cluster) -> None:
+    """Without a quorum, an operation retries at least every 2 s and at most 50 times per second."""
     store = await start_clerks(cluster)
     [clerk] = store.clerks
     for arguments, type in cases(cluster, STALLS):
@@ -115,12 +132,7 @@ async def test_retries_during_an_outage(cluster: Cluster) -> None:
             for seconds in (1.0, OUTAGE - 1.0):  # a flood fails after one second
                 await operation.must_wait(although, "a second replica", seconds)
                 check_pace(store, begin, first_event, silent=["n2", "n3"])
-            await cluster.pause(clerk.member)
-            await asyncio.sleep(PAUSE)
-            await cluster.resume(clerk.member)
-            await operation.must_wait(although, "a second replica", FAST)
         await operation.result(when="once all replicas are reachable")
-    store.check()
     await outlast_many_retries(cluster)
 
 
@@ -152,7 +164,7 @@ def check_pace(store: Store, begin: float, first_event: int, silent: list[str]) 
             )
         pause, end = first_gap([begin, *times, store.cluster.now], MAX_RETRY_INTERVAL + SLACK)
         if id in silent and pause:
-            raise req.RESENDS.broken(
+            raise req.RESENDS_OFTEN.broken(
                 f"a waiting operation sent no request to {id} for {pause:.1f} s; "
                 f"expected a retry at least every {MAX_RETRY_INTERVAL:g} s",
                 moment=end,
@@ -160,7 +172,7 @@ def check_pace(store: Store, begin: float, first_event: int, silent: list[str]) 
             )
 
 
-@points(2)
+@hardening(2)
 @enforces(5, 7)
 async def test_finished_operations_stop_sending(cluster: Cluster) -> None:
     """A clerk stops retrying within 5 s after an operation has returned or has been canceled."""
@@ -213,13 +225,12 @@ async def check_silence(store: Store, ending: str) -> None:
             )
 
 
-@points(3)
+@points(4)
 @enforces(3, 4, 5, 7)
 @enforces(section="What must always hold")
 async def test_unreliable_network(cluster: Cluster) -> None:
     """The store is linearizable although messages are lost, late and repeated, and links fail."""
-    store = await start(cluster, Sizes(4, 2, 3))
-    await store.add_tasks(3)
+    store = await start(cluster, Sizes(4, 2, 3), clerks=4)
 
     async def fail_links() -> None:
         while True:
@@ -229,4 +240,4 @@ async def test_unreliable_network(cluster: Cluster) -> None:
 
     cluster.network.unreliable()
     cluster.network.rule(rules.duplicate(0.1))
-    await run_during(store, fail_links(), seconds=OUTAGE, times=12)
+    await run_during(store, fail_links(), seconds=20.0, times=12)

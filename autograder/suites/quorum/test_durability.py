@@ -13,7 +13,7 @@ from typing import NamedTuple
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.harness.fakes import EMPTY, Entry
 from autograder.suites.quorum.harness.replica import PAIRS, Replica, start_replica
-from autograder.suites.quorum.harness.store import LONG_VALUE, UNUSUAL_STRINGS, start
+from autograder.suites.quorum.harness.store import start
 from autograder.suites.quorum.scenarios.workload import check_final_values, run_during
 from autograder.testkit import (
     Cluster,
@@ -22,15 +22,15 @@ from autograder.testkit import (
     SimulatedDisk,
     cases,
     enforces,
+    hardening,
     points,
     rules,
 )
 
 OLD, NEW, NEWER = Entry((9, "p"), "old"), Entry((10, "p"), "new"), Entry((10, "q"), "newer")
-DISK_LIMIT = 0.1  # seconds for a reply, since rewriting many entries takes many disk operations
 MAX_CRASH_POINTS = 8  # of one Store; a random sample if it has more
 MAX_RARE_POINTS = 4  # the same for a restart, and for the first Store of a key
-STREAM, STREAM_VALUE = 130, 300 * "é"  # enough stores to reach a likely threshold for compaction
+STREAM, STREAM_VALUE = 130, 600 * "v"  # enough stores to reach a likely threshold for compaction
 FAILURES = {"a crash": False, "a power failure": True}  # whether unsynced data is torn
 # The key of a Store of `NEW`; the key and entry of a second Store, or None for a Query; and their gap.
 CONCURRENT = {
@@ -76,11 +76,8 @@ async def lose_power(cluster: Cluster, member: Member, keep: float = 0.0) -> Non
 @enforces(8)
 async def test_restart(cluster: Cluster) -> None:
     """A restarted replica has all of its entries, and still ignores lower timestamps."""
-    replica = await start_replica(cluster, DISK_LIMIT)
-    entries = {key: Entry((2**63 - 1, key[:199]), key) for key in UNUSUAL_STRINGS if key != "x"}
-    entries["long"] = Entry((1, "p"), LONG_VALUE)
-    for key, entry in entries.items():
-        await replica.store(key, entry)
+    replica = await start_replica(cluster)
+    entries: dict[str, Entry] = {}
     orders = {  # by key; a restart follows each half
         f"{label} {number}": order
         for label, (low, high) in PAIRS.items()
@@ -96,7 +93,7 @@ async def test_restart(cluster: Cluster) -> None:
             if half:
                 await replica.must_have(key, entries[key], after="a restart and another Store")
         await (lose_power(cluster, replica.member) if half else cluster.restart(replica.member))
-        for key in entries if half else orders:
+        for key in orders:
             await replica.must_have(key, entries[key], after=after)
 
 
@@ -104,7 +101,7 @@ async def test_restart(cluster: Cluster) -> None:
 @enforces(8)
 async def test_power_failure_after_a_reply(cluster: Cluster) -> None:
     """An entry survives a power failure that comes right after any reply that depends on it."""
-    replica = await start_replica(cluster, DISK_LIMIT)
+    replica = await start_replica(cluster)
     after = "a power failure that followed its reply"
     stores = {
         "the first Store": OLD,
@@ -142,11 +139,11 @@ def is_reply_to(msg_id: int, message: Message) -> bool:
 @points(4)
 @enforces(8)
 async def test_crash_during_a_store(cluster: Cluster) -> None:
-    """A replica has the old or the new entry after a failure during a `Store` or the next restart.
+    """A replica has the old or the new entry after a failure during a `Store`.
 
-    The other keys keep their entries, and an entry that the replica has reported survives.
+    The other keys keep their entries, and the replica can store more.
     """
-    replica = await start_replica(cluster, DISK_LIMIT)
+    replica = await start_replica(cluster)
     member = replica.member
     await replica.store("y", OLD)
     with crash_points(member) as in_first:
@@ -164,24 +161,17 @@ async def test_crash_during_a_store(cluster: Cluster) -> None:
         cluster, choose(cluster, in_first[1:], MAX_RARE_POINTS, "a key's first Store")
     ):
         await recover(cluster, replica, disk, True, "a Store", EMPTY, OLD)
-    restarts = []
     for disk in cases(cluster, choose(cluster, in_store, MAX_CRASH_POINTS, "a Store")):
         for is_torn in cases(cluster, FAILURES):
-            with crash_points(member) as in_restart:
-                found = await recover(cluster, replica, disk, is_torn, "a Store", OLD, NEW)
-            restarts.append(in_restart)
-            if is_torn:
-                await replica.store("z", NEW)
-            await lose_power(cluster, member)
-            after = f"it had reported {found.value!r} and then lost power"
-            await replica.must_have("x", *sorted({found, NEW}), after=after)
-            await replica.must_have("z", NEW if is_torn else EMPTY, after="another power failure")
-    longest = max(restarts, key=len, default=[])  # it repairs a torn write, if any does
-    changed = [point for last, point in pairwise(longest) if last.verb not in ("read", "names")]
-    restart = "the restart after an interrupted Store"
-    for disk in cases(cluster, choose(cluster, changed, MAX_RARE_POINTS, restart)):
-        for is_torn in cases(cluster, FAILURES):
-            await recover(cluster, replica, disk, is_torn, "its restart", OLD, NEW)
+            await recover(cluster, replica, disk, is_torn, "a Store", OLD, NEW)
+            await replica.store("z", NEW)
+            await cluster.restart(member)
+            await replica.must_have("z", NEW, after="another Store and another restart")
+
+
+def stream_entry(number: int) -> Entry:
+    """Return an entry of a stream of stores, which is long enough for a replica to compact its files."""
+    return Entry((100 + number, "p"), f"{number} {STREAM_VALUE}")
 
 
 async def check_rare_stores(
@@ -191,7 +181,7 @@ async def check_rare_stores(
     member, last = replica.member, NEW
     patterns = [[point.verb for point in points] for points in usual]
     for number in range(1, STREAM + 1):
-        entry = Entry((100 + number, "p"), f"{number} {STREAM_VALUE}")
+        entry = stream_entry(number)
         with crash_points(member) as points:
             await replica.store("x", entry)
         if number == STREAM or [point.verb for point in points] not in patterns:
@@ -216,15 +206,9 @@ async def interrupt_store(
     await replica.must_have("z", NEW, after=f"{stream}, one for another key, and a power failure")
     await cluster.crash(member)
     member.disk.become(acknowledged)
-    with crash_points(member) as in_restart:
-        await lose_power(cluster, member)
+    await lose_power(cluster, member)
     for key, entry in (("x", new), ("y", OLD)):
         await replica.must_have(key, entry, after=f"{stream} and a power failure")
-    # A replica may compact its files when it starts.
-    written = [point for last, point in pairwise(in_restart) if last.verb == "append"]
-    restart = f"the restart after {stream}"
-    for disk in cases(cluster, choose(cluster, written, MAX_RARE_POINTS, restart)):
-        await recover(cluster, replica, disk, True, "its restart", new)
     if number < STREAM:
         for disk in cases(
             cluster, choose(cluster, points, MAX_CRASH_POINTS, f"the last of {stream}")
@@ -292,3 +276,46 @@ async def test_power_failures_under_load(cluster: Cluster) -> None:
     await cluster.lose_power(*store.replicas)
     await cluster.restart(*store.replicas)
     await check_final_values(store)
+
+
+@hardening(2)
+@enforces(8)
+async def test_failures_in_a_row(cluster: Cluster) -> None:
+    """An entry that a replica has reported after a crash survives a power failure.
+
+    A replica also recovers from a failure during its restart.
+    """
+    replica = await start_replica(cluster)
+    member = replica.member
+    await replica.store("y", OLD)
+    await replica.store("x", OLD)
+    with crash_points(member) as in_store:
+        await replica.store("x", NEW)
+    await interrupt_compacting_restart(cluster, replica)
+    restarts = []
+    for disk in cases(cluster, choose(cluster, in_store, MAX_CRASH_POINTS, "a Store")):
+        for is_torn in cases(cluster, FAILURES):
+            with crash_points(member) as in_restart:
+                found = await recover(cluster, replica, disk, is_torn, "a Store", OLD, NEW)
+            restarts.append(in_restart)
+            await lose_power(cluster, member)
+            after = f"it had reported {found.value!r} and then lost power"
+            await replica.must_have("x", *sorted({found, NEW}), after=after)
+    longest = max(restarts, key=len, default=[])  # it repairs a torn write, if any does
+    changed = [point for last, point in pairwise(longest) if last.verb not in ("read", "names")]
+    restart = "the restart after an interrupted Store"
+    for disk in cases(cluster, choose(cluster, changed, MAX_RARE_POINTS, restart)):
+        for is_torn in cases(cluster, FAILURES):
+            await recover(cluster, replica, disk, is_torn, "its restart", OLD, NEW)
+
+
+async def interrupt_compacting_restart(cluster: Cluster, replica: Replica) -> None:
+    """Send a stream of stores, and cut the power during any writes of the next restart."""
+    for number in range(1, STREAM + 1):
+        await replica.store("x", stream_entry(number))
+    with crash_points(replica.member) as in_restart:
+        await lose_power(cluster, replica.member)
+    written = [point for last, point in pairwise(in_restart) if last.verb == "append"]
+    restart = f"the restart after {STREAM} Store requests for one key"
+    for disk in cases(cluster, choose(cluster, written, MAX_RARE_POINTS, restart)):
+        await recover(cluster, replica, disk, True, "its restart", stream_entry(STREAM))

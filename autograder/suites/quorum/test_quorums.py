@@ -8,10 +8,8 @@ from itertools import combinations
 from autograder.suites.quorum.checks.monitor import only
 from autograder.suites.quorum.harness.store import (
     FAST,
-    LONG_VALUE,
     RECOVERY_LIMIT,
     STALL,
-    UNUSUAL_STRINGS,
     Sizes,
     sizes,
     start_clerks,
@@ -24,23 +22,23 @@ PUT, GET = ("put", "x", "b"), ("get", "x")
 @points(3)
 @enforces(2, 3)
 async def test_get_returns_the_last_put(cluster: Cluster) -> None:
-    """A get returns the last value that was put, whatever the strings, or "" if there is none."""
+    """A get returns the last value that was put, or "" if there is none."""
     store = await start_clerks(cluster)
     [clerk] = store.clerks
     await clerk.must_get("x", "")
-    for value in ("b", "a", "a", "", "a", LONG_VALUE):
+    for value in ("b", "a", "a", "b"):
         await clerk.put("x", value)
         await clerk.must_get("x", value)
-    for key in UNUSUAL_STRINGS:
-        await clerk.put(key, f" {key} ")
-    for key in UNUSUAL_STRINGS:
-        await clerk.must_get(key, f" {key} ")
+    await clerk.must_get("y", "")
+    await clerk.put("y", "c")
+    await clerk.must_get("x", "b")
+    await clerk.must_get("y", "c")
     store.check()
 
 
 @points(5)
 @enforces(3, 6)
-@variants(size=sizes((3, 2, 2), (1, 1, 1), (3, 1, 3), (3, 3, 1), (4, 2, 3), (5, 4, 2), (7, 4, 4)))
+@variants(size=sizes((3, 2, 2), (3, 1, 3), (3, 3, 1), (4, 2, 3), (5, 4, 2), (7, 4, 4)))
 async def test_every_read_quorum_sees_a_put(cluster: Cluster, size: Sizes) -> None:
     """After a put has reached only W replicas, a get from any R replicas returns its value."""
     store = await start_clerks(cluster, size, clerks=2, processes=1)

@@ -7,10 +7,10 @@ import asyncio
 from autograder.suites.quorum.harness.fakes import EMPTY, Entry
 from autograder.suites.quorum.harness.replica import PAIRS, start_replica
 from autograder.suites.quorum.harness.store import LONG_VALUE, UNUSUAL_STRINGS
-from autograder.testkit import GAPS, Cluster, cases, enforces, points
+from autograder.testkit import GAPS, Cluster, cases, enforces, hardening, points
 
 
-@points(3)
+@points(4)
 @enforces(1, 2)
 async def test_query_returns_the_stored_entry(cluster: Cluster) -> None:
     """A replica reports the entry that it stored for a key, and `ZERO` and "" for any other key."""
@@ -24,7 +24,7 @@ async def test_query_returns_the_stored_entry(cluster: Cluster) -> None:
     await replica.must_have("y", Entry((1, "p"), "b"))
 
 
-@points(5)
+@points(6)
 @enforces(1)
 async def test_highest_timestamp_wins(cluster: Cluster) -> None:
     """A replica acknowledges every `Store` and keeps the highest timestamp, in any order of arrival."""
@@ -38,7 +38,7 @@ async def test_highest_timestamp_wins(cluster: Cluster) -> None:
                 await replica.must_have(key, max(order[:number]), after=after)
 
 
-@points(2)
+@points(3)
 @enforces(1)
 async def test_concurrent_stores(cluster: Cluster) -> None:
     """A replica keeps the highest timestamp when several `Store` requests arrive at once."""
@@ -59,14 +59,20 @@ async def test_concurrent_stores(cluster: Cluster) -> None:
         await replica.must_have(other, low, after="three concurrent Store requests")
 
 
-@points(3)
+@hardening(3)
 @enforces(2)
 async def test_replica_keeps_any_string(cluster: Cluster) -> None:
-    """A replica keeps similar keys apart, and changes no key, tag or value."""
+    """A replica keeps similar keys apart, and changes no key, tag or value, even in a restart."""
     replica = await start_replica(cluster)
     entries = {key: Entry((1, key[:199]), key) for key in UNUSUAL_STRINGS}
     entries["long"] = Entry((1, "p"), LONG_VALUE)
     for key, entry in entries.items():
         await replica.store(key, entry)
+    await replica.store("emptied", Entry((1, "p"), "old"))
+    entries["emptied"] = Entry((2, ""), "")
+    await replica.store("emptied", entries["emptied"])
     for key, entry in entries.items():
         await replica.must_have(key, entry)
+    await cluster.restart(replica.member)
+    for key, entry in entries.items():
+        await replica.must_have(key, entry, after="a restart")

@@ -9,6 +9,8 @@ from autograder.suites.quorum.checks.monitor import WRITE_BACK, only
 from autograder.suites.quorum.harness.fakes import Entry
 from autograder.suites.quorum.harness.store import (
     FAST,
+    LONG_VALUE,
+    UNUSUAL_STRINGS,
     Clerk,
     Pending,
     Sizes,
@@ -17,7 +19,7 @@ from autograder.suites.quorum.harness.store import (
     start_clerks,
 )
 from autograder.suites.quorum.scenarios.conditions import Spread, add_shared_clerk, run_cases
-from autograder.testkit import Cluster, cases, enforces, points, rules, variants
+from autograder.testkit import Cluster, cases, enforces, hardening, points, rules, variants
 
 RESTORED = "w"  # the key whose new value has been put before
 
@@ -25,7 +27,6 @@ RESTORED = "w"  # the key whose new value has been put before
 UPDATES = {
     "a put replaces a value": ("x", "old", "new"),
     "the first put of a key": ("y", None, "new"),
-    "a put of the empty string": ("z", "old", ""),
     "a put restores a value that some replicas still have": (RESTORED, "old", "new"),
 }
 SIZES = sizes((3, 2, 2), (5, 2, 4))
@@ -35,6 +36,7 @@ SPREADS: dict[str, Callable[[Sizes], Spread]] = {
     "one replica has the newer entry": lambda size: Spread(1, 0),
     "W - 1 replicas have the newer entry": lambda size: Spread(size.w - 1, 0),
 }
+GETS: dict[str, Callable[[Entry], tuple[str, ...]]] = {"": lambda newer: ("get",)}
 
 
 async def begin_partial_put(
@@ -96,10 +98,15 @@ async def test_write_back_after_the_writer_crashed(cluster: Cluster, size: Sizes
 async def test_get_waits_for_its_write_back(cluster: Cluster, size: Sizes) -> None:
     """No get returns a value that fewer than W replicas have, even if its clerk has seen it before.
 
-    This holds whichever operations and faults came before, and while other tasks use the clerk.
+    This holds whichever operations and faults came before.
     """
     store = await start_clerks(cluster, size)
-    await (_get_repeatedly if size in SIZES.values() else _get_from_each_spread)(store)
+    if size in SIZES.values():
+        [reader] = await store.add_clerks(1)
+        await _get_during_a_partial_put(store, [reader])
+        await run_cases(store, [reader], SIZES, SPREADS, GETS, WRITE_BACK)
+    else:
+        await _get_from_each_spread(store)
 
 
 async def _get_from_each_spread(store: Store) -> None:
@@ -117,9 +124,11 @@ async def _get_from_each_spread(store: Store) -> None:
     store.check(WRITE_BACK)
 
 
-async def _get_repeatedly(store: Store) -> None:
-    cluster, size = store.cluster, store.size
-    [writer], (impatient, *readers, _) = store.clerks, await add_shared_clerk(store)
+async def _get_during_a_partial_put(
+    store: Store, readers: list[Clerk], impatient: Clerk | None = None
+) -> None:
+    """Begin a get at each reader, after the `impatient` task has canceled one."""
+    cluster, size, writer = store.cluster, store.size, store.clerks[0]
     few = store.ids[: size.w - 1]
     await writer.put("x", "old")
     await readers[0].must_get("x", "old")
@@ -127,11 +136,12 @@ async def _get_repeatedly(store: Store) -> None:
     with store.only(store.ids[: size.r], "query"), store.only(few, "store"):
         although = f"only {rules.names(few)} could receive a Store of 'new'"
         expected = f"W = {size.w} replicas to have that value"
-        canceled = impatient.begin("get", "x")
-        await canceled.must_wait(although, expected, FAST)
-        await canceled.cancel()
+        if impatient:
+            canceled = impatient.begin("get", "x")
+            await canceled.must_wait(although, expected, FAST)
+            await canceled.cancel()
         gets = []
-        for reader in readers:  # after a canceled get, and then during another get
+        for reader in readers:
             gets.append(reader.begin("get", "x"))
             await gets[-1].must_wait(although, expected)
     for get in gets:
@@ -139,7 +149,6 @@ async def _get_repeatedly(store: Store) -> None:
     cluster.network.heal()
     await put.result(when="once all replicas are reachable")
     store.check(WRITE_BACK)
-    await run_cases(store, SIZES, SPREADS, {"": lambda newer: ("get",)}, WRITE_BACK)
 
 
 @points(3)
@@ -156,4 +165,35 @@ async def test_write_back_keeps_the_timestamp(cluster: Cluster) -> None:
         await writer.put("x", "new")
     await get.result(when="once all replicas are reachable")
     await writer.get("x")
+    store.check(WRITE_BACK)
+
+
+@hardening(2)
+@enforces(3, 4, 7)
+@variants(size=SIZES)
+async def test_gets_of_a_shared_clerk(cluster: Cluster, size: Sizes) -> None:
+    """A get waits for its own quorums, although other tasks use its clerk and cancel operations."""
+    store = await start_clerks(cluster, size)
+    tasks = await add_shared_clerk(store)
+    await _get_during_a_partial_put(store, tasks[1:3], impatient=tasks[0])
+    await run_cases(store, tasks, SIZES, SPREADS, GETS, WRITE_BACK)
+
+
+@hardening(1)
+@enforces(2, 3, 4)
+async def test_clerk_keeps_any_string(cluster: Cluster) -> None:
+    """A clerk changes no key or value, and writes back an empty value like any other."""
+    store = await start_clerks(cluster, clerks=2)
+    writer, reader = store.clerks
+    for key in UNUSUAL_STRINGS:
+        await writer.put(key, f" {key} ")
+    for key in UNUSUAL_STRINGS:
+        await reader.must_get(key, f" {key} ")
+    for value in ("", LONG_VALUE):
+        await writer.put("y", value)
+        await reader.must_get("y", value)
+    await writer.put("z", "old")
+    await begin_partial_put(store, writer, "z", "", ["n1"])
+    with store.only(["n1", "n2"], "query"):
+        await reader.must_get("z", "", "n1 had that value with the highest timestamp")
     store.check(WRITE_BACK)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from itertools import combinations
 
 from autograder.suites.quorum.checks.monitor import TIMESTAMPS
@@ -25,7 +25,7 @@ from autograder.suites.quorum.scenarios.conditions import (
     add_shared_clerk,
     run_cases,
 )
-from autograder.testkit import Cluster, cases, enforces, points, rules, variants
+from autograder.testkit import Cluster, cases, enforces, hardening, points, rules, variants
 
 SIZES = sizes((3, 2, 2), (4, 3, 2), (4, 2, 3))
 SPREADS: dict[str, Callable[[Sizes], Spread]] = {
@@ -36,13 +36,6 @@ PUTS: dict[str, Callable[[Entry], tuple[str, ...]]] = {
     "a put of a new value": lambda newer: ("put", "mine"),
     "a put of the current value": lambda newer: ("put", newer.value),
     "a put of the clerk's last value": lambda newer: ("put", OWN),
-    "a put of the empty string": lambda newer: ("put", ""),
-}
-AddWriters = Callable[[Store], Awaitable[list[Clerk]]]
-WRITERS: dict[str, AddWriters] = {
-    "clerks in different processes": lambda store: store.add_clerks(2, processes=2),
-    "clerks in one process": lambda store: store.add_clerks(2, processes=1),
-    "tasks that share a clerk": lambda store: store.add_tasks(2),
 }
 
 
@@ -53,17 +46,17 @@ async def get_from_each_quorum(store: Store, reader: Clerk, key: str) -> None:
             await reader.get(key)
 
 
-@points(5)
+@points(6)
 @enforces(3, 5)
 @variants(size=SIZES)
 async def test_later_put_wins(cluster: Cluster, size: Sizes) -> None:
     """A put replaces every put that has returned, whichever clerk made it and whatever the clocks say.
 
-    This holds whichever operations and faults came before, and while other tasks use the clerk.
+    This holds whichever operations and faults came before.
     """
     cluster.clock_skew = 1_000.0
-    store = await start_clerks(cluster, size)
-    [one], (two, *_) = store.clerks, await add_shared_clerk(store)
+    store = await start_clerks(cluster, size, clerks=2)
+    one, two = store.clerks
     cluster.jump_wall_clock(one.member, DAY)
     for number, writer in enumerate((one, one, two, one, two, two, two, one)):
         ids = store.ids[:: 1 if number % 2 else -1]  # so that consecutive puts share one replica
@@ -73,17 +66,21 @@ async def test_later_put_wins(cluster: Cluster, size: Sizes) -> None:
                 await writer.put("x", value)
                 await (two if writer is one else one).get("x")
         store.check(TIMESTAMPS)
-    await run_cases(store, SIZES, SPREADS, PUTS, TIMESTAMPS)
+    await run_cases(store, [two], SIZES, SPREADS, PUTS, TIMESTAMPS)
 
 
-@points(5)
+@points(6)
 @enforces(5)
-@variants(add_writers=WRITERS)
-async def test_concurrent_puts(cluster: Cluster, add_writers: AddWriters) -> None:
+@variants(processes={"clerks in different processes": 2, "clerks in one process": 1})
+async def test_concurrent_puts(cluster: Cluster, processes: int) -> None:
     """Two puts that begin together get different timestamps, so all later gets agree on the winner."""
-    store = await start_clerks(cluster, clerks=0)
-    writers = await add_writers(store)
-    for number in cluster.rounds(3):
+    store = await start_clerks(cluster, clerks=2, processes=processes)
+    await put_concurrently(store, store.clerks)
+
+
+async def put_concurrently(store: Store, writers: list[Clerk]) -> None:
+    """Begin a put at each writer at once, and check that all read quorums agree on the winner."""
+    for number in store.cluster.rounds(3):
         with store.slow(store.ids):  # both puts query before either stores
             await asyncio.gather(*(each.put("x", f"{each.id}.{number}") for each in writers))
         await get_from_each_quorum(store, writers[0], "x")
@@ -103,7 +100,7 @@ async def test_get_breaks_ties_by_tag(cluster: Cluster) -> None:
             await clerk.must_get(key, "new", "its timestamp (5, 'q') is higher than (5, 'p')")
 
 
-@points(3)
+@hardening(3)
 @enforces(5)
 async def test_put_after_a_canceled_put(cluster: Cluster) -> None:
     """A put does not reuse the timestamp of a canceled put that its read quorum has not seen."""
@@ -137,7 +134,7 @@ async def test_put_after_a_client_restart(cluster: Cluster) -> None:
     store.check(TIMESTAMPS)
 
 
-@points(2)
+@points(3)
 @enforces(5, 7)
 async def test_retried_put_takes_effect_once(cluster: Cluster) -> None:
     """A put whose acknowledgments are lost keeps its timestamp, so it cannot undo a later put."""
@@ -160,3 +157,14 @@ async def test_retried_put_takes_effect_once(cluster: Cluster) -> None:
     await put.result(when="once acknowledgments arrive")
     await other.get("x")
     store.check(TIMESTAMPS)
+
+
+@hardening(2)
+@enforces(3, 5)
+@variants(size=SIZES)
+async def test_puts_of_a_shared_clerk(cluster: Cluster, size: Sizes) -> None:
+    """A put has its own, higher timestamp, although other tasks use its clerk and cancel operations."""
+    store = await start_clerks(cluster, size, clerks=0)
+    tasks = await add_shared_clerk(store)
+    await put_concurrently(store, tasks[:2])
+    await run_cases(store, tasks, SIZES, SPREADS, PUTS, TIMESTAMPS)

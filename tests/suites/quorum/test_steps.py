@@ -82,16 +82,16 @@ def test_diagram_shows_the_quorums_of_an_inversion(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("edit", "rule"),
+    "edit",
     [
-        (("clerk.py", "Query(key)", "Query(key.upper())"), 2),
-        (("replica.py", "request.timestamp, request.value)", "request.timestamp, request.key)"), 1),
-        (("replica.py", "return StoreOk()", "await self.main()"), 1),
+        ("clerk.py", "Query(key)", "Query(key.upper())"),
+        ("replica.py", "request.timestamp, request.value)", "request.timestamp, request.key)"),
+        ("replica.py", "return StoreOk()", "await self.main()"),
     ],
 )
-def test_a_failure_of_the_whole_store_names_its_cause(edit, rule: int, tmp_path: Path) -> None:
+def test_a_failure_of_the_whole_store_names_the_program(edit, tmp_path: Path) -> None:
     edit_solution(tmp_path, edit)
     failure = run_test(
         suite_of("quorum")["test_unreliable_network"], tmp_path, seed=USUAL_SEED, host="inline"
     ).failure
-    assert (failure.rule.number, failure.files) == (rule, (f"quorum/{edit[0]}",))
+    assert failure.files == (f"quorum/{edit[0]}",)

@@ -20,7 +20,7 @@ from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
 from labs.node.type_errors import explain
 
-REPLY_LIMIT = 0.01  # seconds: 5 ms for the replica, and the rest for the network
+REPLY_LIMIT = 0.11  # seconds: 0.1 for the replica, and the rest for the network
 
 # A lower and a higher timestamp. Their values are equal or sort the other way.
 PAIRS = {
@@ -30,18 +30,14 @@ PAIRS = {
     "equal values": (Entry((1, "p"), "same"), Entry((5, "p"), "same")),
     "equal counters and values": (Entry((3, "p"), "same"), Entry((3, "q"), "same")),
     "tags that look like numbers": (Entry((3, "10"), "old"), Entry((3, "9"), "new")),
-    "only empty values": (Entry((1, "p"), ""), Entry((2, ""), "")),
-    "an empty value": (Entry((1, "p"), "old"), Entry((2, "p"), "")),
-    "large counters": (Entry((2**63 - 2, "q"), "old"), Entry((2**63 - 1, "p"), "new")),
 }
 
 
 class Replica:
     """A handle for one of the student's replicas."""
 
-    def __init__(self, cluster: Cluster, member: Member, limit: float) -> None:
+    def __init__(self, cluster: Cluster, member: Member) -> None:
         self.member = member
-        self._limit = limit
         self._cluster = cluster
         self._stored: list[tuple[str, Entry]] = []
 
@@ -97,10 +93,10 @@ class Replica:
     async def _call(self, body: dict[str, Any]) -> Any:
         request = f"{body['type'].capitalize()} for key {short(body['key'])}"
         try:
-            reply = await self._cluster.call(self.member, body, self._limit)
+            reply = await self._cluster.call(self.member, body, REPLY_LIMIT)
         except CallTimeout:
             raise req.REPLIES.broken(
-                f"{self.member.id} did not reply to a {request} in time; the limit is 5 ms"
+                f"{self.member.id} did not reply to a {request} in time; the limit is 0.1 s"
             ) from None
         except RPCError as error:
             observed = f"{error_name(error.code)} ({error})"
@@ -113,6 +109,6 @@ class Replica:
         )
 
 
-async def start_replica(cluster: Cluster, limit: float = REPLY_LIMIT) -> Replica:
-    """Start one of the student's replicas, whose replies must arrive within `limit` seconds."""
-    return Replica(cluster, await cluster.start(REPLICA), limit)
+async def start_replica(cluster: Cluster) -> Replica:
+    """Start one of the student's replicas."""
+    return Replica(cluster, await cluster.start(REPLICA))

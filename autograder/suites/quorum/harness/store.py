@@ -11,13 +11,14 @@ from typing import Any, NamedTuple
 
 from autograder.base.catalog import SUITES
 from autograder.base.error_codes import error_name
+from autograder.base.failure import Failure
 from autograder.base.wording import short
 from autograder.checkers import KeyValue
-from autograder.cluster.runner.violation import record_of
+from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.checks.monitor import QUORUMS, TIMESTAMPS, WRITE_BACK, Monitor
 from autograder.suites.quorum.checks.timestamps import check_timestamps
-from autograder.suites.quorum.explanations import explained, find_cause
+from autograder.suites.quorum.explanations import find_cause, with_mistake
 from autograder.suites.quorum.harness.fakes import EMPTY, Entry, FakeReplica
 from autograder.suites.support.operations.pending import PendingOperation, overdue
 from autograder.testkit import (
@@ -40,12 +41,16 @@ CALLER = f"{SUITES}/quorum/apps/callers.py:Caller"
 
 # The limits of the handout's rules 6 and 7.
 FAST = 0.2  # seconds for an operation while a quorum replies normally
+RECOVERY_LIMIT = 30.0  # seconds for an operation to return once a quorum replies normally
+
+# The limits of its hardening section.
 MAX_RETRY_INTERVAL = 2.0  # seconds
-RECOVERY_LIMIT = 5.0  # seconds for an operation to return once a quorum replies normally
 MAX_REQUEST_RATE = 50  # requests per second from one operation to one replica
 STOP_LIMIT = 5.0  # seconds for which a finished operation may keep sending
 
-STALL = 2 * MAX_RETRY_INTERVAL + 0.5  # seconds without a quorum: enough for two retries
+STALL = (
+    2 * MAX_RETRY_INTERVAL + 0.5
+)  # seconds without a quorum: enough for two retries of most clerks
 CANCEL_AFTER = 0.5  # seconds after which an impatient client cancels an operation
 
 UNUSUAL_STRINGS = (
@@ -69,6 +74,11 @@ def sizes(*choices: tuple[int, int, int]) -> dict[str, Sizes]:
 
 
 THREE = Sizes(3, 2, 2)
+
+
+def _unsafe_record(violation: Violation) -> Failure | None:
+    record = record_of(violation)
+    return record if record and record.kind is Kind.SAFETY else None
 
 
 class Clerk:
@@ -123,12 +133,7 @@ class Pending(PendingOperation):
     def wrong_result(self, predicate: str) -> Violation:
         """Return the failure of a get that returned a wrong value, perhaps due to an earlier put."""
         own = self._progress.violation
-        if (
-            own
-            and (record := record_of(own))
-            and record.rule == req.QUORUMS
-            and record.kind is Kind.SAFETY
-        ):
+        if own and (record := _unsafe_record(own)) and record.rule == req.QUORUMS:
             return own
         return self._store.with_cause(self.failure(predicate, req.LINEARIZABLE))
 
@@ -278,8 +283,7 @@ class Store:
         except AssertionError as timeout:
             *earlier, last = self.monitor.entries(key) or [EMPTY]
             if last.value == value and any(entry.timestamp >= last.timestamp for entry in earlier):
-                sentence = f"{last} was sent after {max(earlier)}"
-                raise explained(timeout, req.HIGHER_TIMESTAMP.broken(sentence)) from None
+                raise with_mistake(timeout, f"{last} was sent after {max(earlier)}") from None
             raise
 
     def faults(self) -> list[str]:
@@ -301,23 +305,40 @@ class Store:
         Args:
             later_rules: `WRITE_BACK` or `TIMESTAMPS`, which the lab's earlier steps may break.
         """
-        history = self.cluster.history
+        anomaly = self._find_anomaly()
+        try:
+            self.check_messages(*later_rules)
+        except Violation as mistake:
+            if anomaly is None:
+                raise
+            if record := _unsafe_record(mistake):
+                sentence = mistake_then_symptom(str(mistake), anomaly)
+                raise Violation(sentence, anomaly.evidence).with_record(record) from None
+        if anomaly:
+            raise self.with_cause(anomaly)
+
+    def _find_anomaly(self) -> Violation | None:
+        history = [op for op in self.cluster.history if op.args[0] not in self._seeded]
         try:
             with req.LINEARIZABLE.checking():
-                assert_linearizable(
-                    [op for op in history if op.args[0] not in self._seeded], KeyValue
-                )
+                assert_linearizable(history, KeyValue)
         except Violation as anomaly:
-            raise self.with_cause(anomaly) from None
-        self.check_messages(*later_rules)
+            return anomaly
+        return None
 
     def with_cause(self, anomaly: Violation) -> Violation:
-        """Add the first unsafe step to the failure for a wrong result, if the messages show one."""
+        """Describe the first unsafe step in the failure for a wrong result, if the messages show one."""
         try:
             self.check_messages(WRITE_BACK, TIMESTAMPS)
         except Violation as cause:
-            if (record := record_of(cause)) and record.kind is Kind.SAFETY:
-                return explained(anomaly, cause)
+            if record := _unsafe_record(cause):
+                return with_mistake(
+                    anomaly,
+                    str(cause),
+                    at_fault=record.at_fault,
+                    files=record.files,
+                    moment=record.moment,
+                )
         return anomaly
 
     def check_messages(self, *later_rules: int, key: str | None = None) -> None:

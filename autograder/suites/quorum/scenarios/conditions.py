@@ -1,12 +1,13 @@
 """The conditions under which a clerk must keep every rule: its history, its load, faults and values.
 
 `run_cases` runs one operation under a value of each dimension at a time, and the monitor checks it.
+Only a clerk that several tasks share has a load or canceled operations, which are hardening.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from functools import partial
 from itertools import cycle, product
@@ -37,7 +38,7 @@ class Case(NamedTuple):
         key: A key that no other case uses.
         ids: The replicas, in an order that varies from case to case.
         clerk: The task that runs the operation.
-        others: The other tasks that share its clerk. The first one's operations can be canceled.
+        others: Any other tasks that share its clerk. The first one's operations can be canceled.
     """
 
     store: Store
@@ -47,16 +48,16 @@ class Case(NamedTuple):
     others: list[Clerk]
 
 
-def new_case(store: Store) -> Case:
-    """Return a case with a new key. The store's clerks must come from `add_shared_clerk`."""
+def new_case(store: Store, tasks: Sequence[Clerk]) -> Case:
+    """Return a case with a new key, for one plain clerk or for the tasks of `add_shared_clerk`."""
     number = len(store.cluster.history)
     ids = (2 * store.ids)[number % store.size.n :][: store.size.n]
-    *others, clerk = store.clerks[-_TASKS:]
+    *others, clerk = tasks
     return Case(store, f"k{number}", ids, clerk, others)
 
 
 async def add_shared_clerk(store: Store) -> list[Clerk]:
-    """Start the clerk that the cases use, and return its tasks."""
+    """Start a clerk that several tasks share, and return the tasks."""
     return await store.add_tasks(_TASKS)
 
 
@@ -86,7 +87,7 @@ async def _outage(case: Case) -> None:
         await put.result()
 
 
-async def cancel_put_and_get(case: Case) -> None:
+async def _cancel_put_and_get(case: Case) -> None:
     """Cancel a put and then a get, each while it lacks one reply for a quorum."""
     store, (_, r, w) = case.store, case.store.size
     for type, few, name, args in (("store", w - 1, "put", [OWN]), ("query", r - 1, "get", [])):
@@ -106,9 +107,9 @@ HISTORIES: dict[str, History] = {
     "after the clerk has put and read the key": _put_and_get,
     "after the clerk has found the key missing": _find_missing,
     "after an outage": _outage,
-    "after a canceled put and get": cancel_put_and_get,
     "after the wall clock jumped back": _clock_jumps_back,
 }
+_SHARED_HISTORIES = HISTORIES | {"after a canceled put and get": _cancel_put_and_get}
 
 
 # ---- values: an older and a newer entry of other writers, given the key's highest so far ---------
@@ -116,10 +117,8 @@ HISTORIES: dict[str, History] = {
 Update = Callable[[Entry], tuple[Entry, Entry]]
 
 
-def _update(
-    old: str, new: str, last: Entry, *, least: int = 9, step: int = 1
-) -> tuple[Entry, Entry]:
-    counter = max(last.timestamp[0] + 1, least)  # as strings, 9 and 10 sort the other way
+def _update(old: str, new: str, last: Entry, *, step: int = 1) -> tuple[Entry, Entry]:
+    counter = max(last.timestamp[0] + 1, 9)  # as strings, 9 and 10 sort the other way
     return Entry((counter, "writer-q"), old), Entry((counter + step, "writer-p"), new)
 
 
@@ -132,9 +131,8 @@ def _tie(last: Entry) -> tuple[Entry, Entry]:
 UPDATES: dict[str, Update] = {
     "another writer has replaced the value": partial(_update, "old", "new"),
     "another writer has put the same value again": partial(_update, "same", "same"),
-    "another writer has put the empty string": partial(_update, "old", "", step=1_000),
+    "another writer has made many puts": partial(_update, "old", "new", step=1_000),
     "another writer has used the same counter": _tie,
-    "another writer has used a counter near 2**62": partial(_update, "old", "new", least=2**62),
 }
 
 
@@ -250,6 +248,7 @@ FAULTS: dict[str, Fault] = {
 
 async def run_cases(
     store: Store,
+    tasks: Sequence[Clerk],
     sizes: Mapping[str, Sizes],
     spreads: Mapping[str, Callable[[Sizes], Spread]],
     calls: Mapping[str, Callable[[Entry], tuple[str, ...]]],
@@ -260,13 +259,17 @@ async def run_cases(
     The cases take turns with the combinations of `sizes`, `spreads` and `calls`.
 
     Args:
-        store: A store with fake replicas and a clerk from `add_shared_clerk`.
+        store: A store with fake replicas.
+        tasks: One plain clerk, or the tasks of `add_shared_clerk`.
         sizes: The variants of the test, which divide the cases among themselves.
         spreads: The ways in which the newer entry is spread over the replicas.
         calls: Functions from that entry to the operation's name and its arguments after the key.
         rule: The rule that the test enforces.
     """
-    rows = pairwise(HISTORIES, UPDATES, LOADS, FAULTS).items()
+    is_shared = len(tasks) > 1
+    histories = _SHARED_HISTORIES if is_shared else HISTORIES
+    loads: dict[str, Load] = LOADS if is_shared else {"": _alone}
+    rows = pairwise(histories, UPDATES, loads, FAULTS).items()
     rotation = cycle(product(spreads.items(), calls.items(), sizes.values()))
     own = {
         "; ".join(filter(None, (label, where, what))): (*row, spread, call)
@@ -274,7 +277,7 @@ async def run_cases(
         if size == store.size
     }
     for history, update, load, fault, spread, call in cases(store.cluster, own):
-        case = new_case(store)
+        case = new_case(store, tasks)
         holders, first_reader = spread(store.size)
         readers = case.ids[first_reader:][: store.size.r]
         await history(case)
@@ -287,5 +290,5 @@ async def run_cases(
                 operation = case.clerk.begin(name, case.key, *args)
                 others = await meanwhile()
             for each in (operation, *others):
-                await each.result(_TASKS * RECOVERY_LIMIT)
+                await each.result(len(tasks) * RECOVERY_LIMIT)
         store.check_messages(rule, key=case.key)

@@ -33,7 +33,7 @@ async def run_during(
     """
     cluster = store.cluster
     for clerk in store.clerks:
-        clerk.timeout = seconds + RECOVERY_LIMIT * (len(store.clerks) + 1)
+        clerk.timeout = seconds + RECOVERY_LIMIT
     work = asyncio.gather(*(random_operations(cluster, clerk, times) for clerk in store.clerks))
     nemesis = asyncio.create_task(faults)
     await asyncio.wait([work], timeout=seconds)
