@@ -87,9 +87,6 @@ class UncommittedStore(Node):
 
         If two transactions write the same keys, the same transaction must eventually win all of
         those keys, on all nodes.
-
-        Raises:
-            MalformedRequest: An operation is not a read or a write. The transaction has no effect.
         """
         # BEGIN SOLUTION
         # Validate first, because the loop below writes in place and cannot be undone.

@@ -94,10 +94,16 @@ MESSAGE_SURVIVES = Requirement(
     "A message is durable before it is acknowledged, and is recovered after every crash.",
     "durability",
 )
+NO_STORM = Requirement(
+    NO_STORMS,
+    Kind.COST,
+    "While there are no new broadcasts, each node sends at most 200 messages per second.",
+)
 QUIET = Requirement(
     NO_STORMS,
     Kind.COST,
     "While there are no new broadcasts, each node sends at most 20 messages per second.",
+    clause="Quiet cluster",
 )
 FEW_MESSAGES = Requirement(
     PERFORMANCE, Kind.COST, "The nodes stay within the limit on messages per operation."

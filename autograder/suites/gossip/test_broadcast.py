@@ -26,12 +26,12 @@ from autograder.suites.gossip.scenarios.broadcast_faults import (
     run_broadcast,
     with_rule,
 )
-from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.generated import run_edge_cases, with_generated_scenarios
 from autograder.suites.gossip.scenarios.task_races import check_broadcast_as_sender_ends
-from autograder.testkit import Cluster, Load, enforces, points, rules
+from autograder.testkit import Cluster, Load, Requirement, enforces, hardening, points, rules
 
 NODE = "gossip/broadcast.py:BroadcastNode"
-MAX_RATE = 20  # messages per second from one node while there are no broadcasts
+STORM_RATE, QUIET_RATE = 200, 20  # messages per second from one node while there are no broadcasts
 BACKLOG = 200  # messages that a partitioned node has missed
 WINDOW = 4.0  # seconds over which the rate is averaged
 RECOVERY_TIME = 10.0  # seconds to converge after the network heals
@@ -135,31 +135,61 @@ async def test_broadcast_with_torn_writes(cluster: Cluster) -> None:
 @points(2)
 @enforces(3, 5, section="Broadcast")
 async def test_broadcast_makes_no_storm(cluster: Cluster) -> None:
-    """Without new broadcasts, each node sends at most 20 messages per second, even in a partition."""
+    """Without new broadcasts, each node sends at most 200 messages per second, even in a partition.
+
+    A node that has missed many messages receives all of them.
+    """
+    await run_until_idle(cluster, req.NO_STORM, STORM_RATE)
+    with cluster.network.partition(["n5"], others(cluster, "n5")):
+        await build_backlog(cluster)
+
+
+@hardening(1)
+@enforces(5, section="Broadcast")
+async def test_broadcast_is_quiet(cluster: Cluster) -> None:
+    """Without new broadcasts, each node sends at most 20 messages per second, even with a backlog."""
+    await run_until_idle(cluster, req.QUIET, QUIET_RATE)
+    with cluster.network.partition(["n5"], others(cluster, "n5")):
+        await build_backlog(cluster)
+        await asyncio.sleep(2 + WINDOW)
+        situation = f"n5 was unreachable, after {BACKLOG} broadcasts to n1"
+        check_idle_rate(cluster, req.QUIET, QUIET_RATE, situation)
+
+
+@hardening(1)
+@enforces(2, 3, 4, section="Broadcast")
+async def test_broadcast_edge_cases(cluster: Cluster) -> None:
+    """Negative and very large messages reach every node, even after failures in a row."""
+    await run_edge_cases(cluster, NODE, nodes=3)
+
+
+async def run_until_idle(cluster: Cluster, requirement: Requirement, rate: int) -> None:
+    """Broadcast briefly, and check the idle traffic while n5 is unreachable and after it is back."""
 
     async def isolate_n5(cluster: Cluster) -> None:
         with cluster.network.partition(["n5"], others(cluster, "n5")):
             await asyncio.sleep(6)
-            check_no_storm(cluster, "n5 was unreachable")
+            check_idle_rate(cluster, requirement, rate, "n5 was unreachable")
 
     load = Load(nodes=5, rate=20, time_limit=1, topology="total", timeout=1, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, isolate_n5)
     check_history(run)
-    check_no_storm(cluster, "every node knew every message")
-    with cluster.network.partition(["n5"], others(cluster, "n5")):
-        await asyncio.gather(
-            *(try_broadcast(cluster, "n1", UNUSED_MESSAGE + number) for number in range(BACKLOG))
-        )
-        await asyncio.sleep(2 + WINDOW)
-        check_no_storm(cluster, f"n5 was unreachable, after {BACKLOG} broadcasts to n1")
+    check_idle_rate(cluster, requirement, rate, "every node knew every message")
 
 
-def check_no_storm(cluster: Cluster, situation: str) -> None:
-    """Check that no node exceeded `MAX_RATE` messages per second in the last `WINDOW` idle seconds."""
+async def build_backlog(cluster: Cluster) -> None:
+    """Send many broadcasts to n1 at once."""
+    await asyncio.gather(
+        *(try_broadcast(cluster, "n1", UNUSED_MESSAGE + number) for number in range(BACKLOG))
+    )
+
+
+def check_idle_rate(cluster: Cluster, requirement: Requirement, rate: int, situation: str) -> None:
+    """Check that no node exceeded `rate` messages per second in the last `WINDOW` idle seconds."""
     node, sent = busiest_since(cluster, cluster.now - WINDOW)
-    if sent > MAX_RATE * WINDOW:
-        raise req.QUIET.broken(
+    if sent > rate * WINDOW:
+        raise requirement.broken(
             f"{node} sent {sent} messages in {WINDOW:g} s without a new broadcast, while {situation}; "
-            f"expected at most {MAX_RATE} per second",
+            f"expected at most {rate} per second",
             involved=[node],
         )

@@ -23,13 +23,13 @@ from autograder.suites.gossip.scenarios.broadcast_faults import (
 )
 from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
 from autograder.suites.gossip.scenarios.task_races import check_broadcast_as_sender_ends
-from autograder.testkit import Cluster, Load, enforces, points, rules
+from autograder.testkit import Cluster, Load, enforces, hardening, points, rules
 
 NODE = "gossip/broadcast_fast.py:FastBroadcast"
 FAULT_LOAD = Load(nodes=5, rate=30, time_limit=9, timeout=0.5, latency=0.1)
 
 
-@points(5)
+@points(6)
 @enforces(6, section="Broadcast")
 async def test_fast_broadcast(cluster: Cluster) -> None:
     """On 25 nodes: at most 30 messages per operation, 450 ms median and 600 ms maximum latency."""
@@ -38,7 +38,7 @@ async def test_fast_broadcast(cluster: Cluster) -> None:
     check_performance(run, messages=30, median=450, longest=600)
 
 
-@points(2)
+@hardening(2)
 @enforces(6, section="Broadcast")
 async def test_fastest_broadcast(cluster: Cluster) -> None:
     """On 10 nodes: at most 6 messages per operation, 200 ms median and 250 ms maximum latency."""
@@ -47,7 +47,7 @@ async def test_fastest_broadcast(cluster: Cluster) -> None:
     check_performance(run, messages=6, median=200, longest=250)
 
 
-@points(2)
+@points(3)
 @enforces(3, 7, section="Broadcast")
 async def test_fast_broadcast_through_cuts(cluster: Cluster) -> None:
     """Every message reaches every node despite loss and partitions, whether or not more follow it."""

@@ -30,13 +30,13 @@ from autograder.suites.gossip.scenarios.broadcast_faults import (
 )
 from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
 from autograder.suites.gossip.scenarios.task_races import check_broadcast_as_sender_ends
-from autograder.testkit import Cluster, Load, enforces, points, rules, variants
+from autograder.testkit import Cluster, Load, enforces, hardening, points, rules, variants
 
 NODE = "gossip/broadcast_few.py:FewBroadcast"
 FAULT_LOAD = Load(nodes=5, rate=30, time_limit=9.5, timeout=0.5, latency=0.1)
 
 
-@points(4)
+@points(5)
 @enforces(6, section="Broadcast")
 async def test_broadcast_with_few_messages(cluster: Cluster) -> None:
     """On 25 nodes: at most 20 messages per operation, 1 s median and 2 s maximum latency."""
@@ -45,7 +45,7 @@ async def test_broadcast_with_few_messages(cluster: Cluster) -> None:
     check_performance(run, messages=20, median=1000, longest=2000)
 
 
-@points(2)
+@hardening(2)
 @enforces(6, section="Broadcast")
 async def test_broadcast_with_fewest_messages(cluster: Cluster) -> None:
     """On 25 nodes: at most 4 messages per operation, 0.9 s median and 1.5 s maximum latency."""
@@ -54,7 +54,7 @@ async def test_broadcast_with_fewest_messages(cluster: Cluster) -> None:
     check_performance(run, messages=4, median=900, longest=1500)
 
 
-@points(2)
+@points(3)
 @enforces(3, 7, section="Broadcast")
 async def test_few_messages_through_cuts(cluster: Cluster) -> None:
     """Every message reaches every node despite loss and partitions, whether or not more follow it."""

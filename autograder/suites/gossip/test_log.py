@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from autograder.suites.gossip.checks.workloads import check_history
-from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.generated import run_edge_cases, with_generated_scenarios
 from autograder.suites.gossip.scenarios.log import (
     check_availability,
     check_commit_never_decreases,
     check_crash_points,
     check_identical_messages,
+    check_long_log,
     check_many_messages,
-    check_unusual_messages,
     commit_at_random_nodes,
     commit_concurrently,
     run_kafka,
@@ -19,7 +19,7 @@ from autograder.suites.gossip.scenarios.log import (
 from autograder.suites.gossip.scenarios.log_faults import crash_each, lose_power_at
 from autograder.suites.gossip.scenarios.log_retries import check_retried_commit
 from autograder.suites.gossip.scenarios.task_races import race_log_updates
-from autograder.testkit import Cluster, Load, enforces, points
+from autograder.testkit import Cluster, Load, enforces, hardening, points
 
 NODE = "gossip/log.py:LogNode"
 
@@ -43,14 +43,14 @@ async def test_log_under_load(cluster: Cluster) -> None:
 async def test_log_committed_offsets(cluster: Cluster) -> None:
     """A committed offset never decreases, even after a power loss.
 
-    Sends and commits may be concurrent, and a message may be any JSON value.
+    Sends and commits may be concurrent.
     """
     script = await start_script(cluster, NODE)
     await commit_at_random_nodes(script)
     await commit_concurrently(script)
     await race_log_updates(script)
     check_history(script.run)
-    await check_unusual_messages(script)
+    await check_long_log(script)
     await check_commit_never_decreases(script)
 
 
@@ -67,4 +67,11 @@ async def test_log_after_crashes(cluster: Cluster) -> None:
     run = await run_kafka(cluster, NODE, load, *plans)
     check_history(run)
     await check_crash_points(cluster, NODE)
+
+
+@hardening(1)
+@enforces(1, 2, 3, 4, section="Logs")
+async def test_log_edge_cases(cluster: Cluster) -> None:
+    """A key may be any string and a message any JSON value, and both survive failures in a row."""
+    await run_edge_cases(cluster, NODE, nodes=1)
     await check_retried_commit(cluster)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.gossip.checks.workloads import check_history
-from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.generated import run_edge_cases, with_generated_scenarios
 from autograder.suites.gossip.scenarios.log import (
     check_accepts_sends,
     check_availability,
@@ -14,7 +14,6 @@ from autograder.suites.gossip.scenarios.log import (
     check_message_limit,
     check_overtaken_send,
     check_replies_match_log,
-    check_unusual_messages,
     commit_at_random_nodes,
     commit_concurrently,
     run_kafka,
@@ -28,7 +27,7 @@ from autograder.suites.gossip.scenarios.log_faults import (
 )
 from autograder.suites.gossip.scenarios.log_outage import check_long_outage
 from autograder.suites.gossip.scenarios.task_races import race_log_updates
-from autograder.testkit import Cluster, Load, enforces, points
+from autograder.testkit import Cluster, Load, enforces, hardening, points
 
 NODE = "gossip/log_on_lin_kv.py:LogOnLinKV"
 MESSAGES = 12.0  # maximum per operation
@@ -55,7 +54,7 @@ async def test_lin_kv_log_on_two_nodes(cluster: Cluster) -> None:
 async def test_lin_kv_log_committed_offsets(cluster: Cluster) -> None:
     """An offset committed at one node is listed by the other, and never decreases.
 
-    Sends and commits may be concurrent, and a message may be any JSON value.
+    Sends and commits may be concurrent.
     """
     script = await start_script(cluster, NODE, nodes=2)
     await commit_at_random_nodes(script)
@@ -63,10 +62,9 @@ async def test_lin_kv_log_committed_offsets(cluster: Cluster) -> None:
     await race_log_updates(script)
     check_history(script.run)
     await check_commit_visible(script.run)
-    await check_unusual_messages(script)
 
 
-@points(1)
+@points(2)
 @enforces(1, 2, section="Logs")
 @enforces(4, section="General rules")
 async def test_lin_kv_log_on_a_poor_network(cluster: Cluster) -> None:
@@ -116,7 +114,7 @@ async def test_lin_kv_log_when_nodes_crash(cluster: Cluster) -> None:
     await check_accepts_sends(run)
 
 
-@points(1)
+@hardening(1)
 @enforces(6, section="Logs")
 async def test_lin_kv_log_takes_few_messages(cluster: Cluster) -> None:
     """Nodes and services exchange at most 12 messages per operation on average."""
@@ -124,3 +122,10 @@ async def test_lin_kv_log_takes_few_messages(cluster: Cluster) -> None:
         cluster, NODE, Load(nodes=2, concurrency=4, rate=1000, time_limit=1, calm=3)
     )
     check_message_limit(run, MESSAGES)
+
+
+@hardening(1)
+@enforces(1, 2, 3, 4, section="Logs")
+async def test_lin_kv_log_edge_cases(cluster: Cluster) -> None:
+    """A key may be any string and a message any JSON value, and both survive failures in a row."""
+    await run_edge_cases(cluster, NODE, nodes=2)

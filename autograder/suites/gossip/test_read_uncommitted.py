@@ -27,7 +27,7 @@ from autograder.suites.gossip.scenarios.transactions import (
     run_txn,
     wait_for_value,
 )
-from autograder.testkit import Cluster, Load, TxnRwRegister, enforces, points
+from autograder.testkit import Cluster, Load, TxnRwRegister, enforces, hardening, points
 
 STORE = "gossip/read_uncommitted.py:UncommittedStore"
 MODEL = "read-uncommitted"
@@ -44,7 +44,7 @@ async def test_always_answers(cluster: Cluster) -> None:
     await check_reads_own_write(cluster, "n1")
 
 
-@points(1)
+@points(2)
 @enforces(5, 6, section="Transactions")
 async def test_no_dirty_writes(cluster: Cluster) -> None:
     """If two transactions write the same keys, all those keys end up with the values of one of them."""
@@ -68,7 +68,7 @@ async def test_no_dirty_writes(cluster: Cluster) -> None:
     await check_tied_writes(cluster, STORE)
 
 
-@points(1)
+@hardening(1)
 @enforces(2, section="Transactions")
 async def test_refused_operations(cluster: Cluster) -> None:
     """A transaction with an unknown operation is rejected and has no effect on any node."""

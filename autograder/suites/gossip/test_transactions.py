@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.workloads import check_history
-from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.generated import run_edge_cases, with_generated_scenarios
 from autograder.suites.gossip.scenarios.task_races import check_racing_transactions
 from autograder.suites.gossip.scenarios.transactions import (
     KILL,
@@ -17,7 +17,16 @@ from autograder.suites.gossip.scenarios.transactions import (
     check_rejected,
     run_txn,
 )
-from autograder.testkit import Cluster, Load, TxnListAppend, TxnRwRegister, drive, enforces, points
+from autograder.testkit import (
+    Cluster,
+    Load,
+    TxnListAppend,
+    TxnRwRegister,
+    drive,
+    enforces,
+    hardening,
+    points,
+)
 
 STORE = "gossip/transactions.py:TransactionStore"
 
@@ -59,8 +68,7 @@ async def test_refused_transaction(cluster: Cluster) -> None:
     await check_rejected(
         cluster, store.id, ["append", 1, 6], ["w", 2, 7], ["w", 2, 8], ["increment", 3, 8]
     )
-    for non_list in ("text", 0, "", False):
-        await check_rejected(cluster, store.id, ["w", 3, non_list], ["append", 3, 9])
+    await check_rejected(cluster, store.id, ["w", 3, 0], ["append", 3, 9])
     for key, value in ((1, [1]), (2, 2), (3, None)):
         await check_read(
             cluster, store.id, key, value, "it rejected all later transactions", req.NEVER_COMMITS
@@ -92,3 +100,12 @@ async def test_crashes(cluster: Cluster) -> None:
     check_history(run)
     await check_read_value_survives(cluster, run.nodes[0])
     await check_crash_points(cluster, STORE)
+
+
+@hardening(1)
+@enforces(1, 2, 3, section="Transactions")
+async def test_transaction_edge_cases(cluster: Cluster) -> None:
+    """A key may be any integer and a value any JSON value, and both survive failures in a row."""
+    await run_edge_cases(cluster, STORE, nodes=1)
+    for non_list in ("text", "", False):
+        await check_rejected(cluster, "n1", ["w", 3, non_list], ["append", 3, 9])

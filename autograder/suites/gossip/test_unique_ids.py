@@ -15,9 +15,9 @@ from autograder.suites.gossip.checks.workloads import check_all_succeeded, check
 from autograder.suites.gossip.harness.calls import call
 from autograder.suites.gossip.harness.nodes import drive
 from autograder.suites.gossip.harness.restarts import new_group
-from autograder.suites.gossip.scenarios.generated import with_generated_scenarios
+from autograder.suites.gossip.scenarios.generated import run_edge_cases, with_generated_scenarios
 from autograder.suites.gossip.scenarios.task_races import race_requests
-from autograder.testkit import FAULTS, Cluster, Load, Member, UniqueIds, enforces, points
+from autograder.testkit import FAULTS, Cluster, Load, Member, UniqueIds, enforces, hardening, points
 
 LARGE_GROUP = 50  # nodes
 INCARNATIONS = 24
@@ -104,3 +104,10 @@ async def check_many_ids(cluster: Cluster, node: Member, seen: set[str]) -> None
             seen.add(new_id)
         if cluster.now - began > 0.001:  # it uses a disk or a clock, not chance alone
             return
+
+
+@hardening(1)
+@enforces(1, section="Unique ids")
+async def test_ids_after_failures_in_a_row(cluster: Cluster) -> None:
+    """A node never repeats an id, even if it crashes again while it restarts."""
+    await run_edge_cases(cluster, PROGRAM, nodes=1)

@@ -12,13 +12,14 @@ from autograder.maelstrom.topology import TOPOLOGIES
 from autograder.maelstrom.workloads.broadcast import READ
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.contract import Contract
-from autograder.suites.gossip.explanations.evidence import describe_spread
+from autograder.suites.gossip.explanations import describe_spread
 from autograder.suites.gossip.harness.calls import Call, JsonBody, call, calls_of, last_reply
 from autograder.suites.gossip.harness.observations import crashes
 from autograder.suites.support.scenarios.scripts import log_step
 
-# The first messages of series. The handout gives no range, so they fit a record of ten characters.
-_STARTS = 0, 0, -1, 10, 1000, 2**31, 2**32, 2**33, -(10**8)
+# The first message and the step of each series. All messages fit a record of ten characters.
+_SERIES = (0, 1), (0, 2), (10, 1), (1000, 2), (10**6, -1)
+_UNUSUAL_SERIES = (0, -1), (-1, 1), (2**31, -1), (2**32, 2), (-(10**8), 1)
 
 
 class BroadcastContract(Contract):
@@ -38,8 +39,17 @@ class BroadcastContract(Contract):
     def burst(self, random: Random, size: int) -> list[JsonBody]:
         return [*islice(self._series(random), size)]
 
+    def boundary_updates(self, node: str) -> Iterator[JsonBody]:
+        if self.has_edge_cases:
+            for start, step in _UNUSUAL_SERIES:
+                yield next(self._unused(count(start, step)))
+
     def _series(self, random: Random) -> Iterator[JsonBody]:
-        for message in count(random.choice(_STARTS), random.choice((1, -1, 2))):
+        series = _UNUSUAL_SERIES if self.has_edge_cases else _SERIES
+        return self._unused(count(*random.choice(series)))
+
+    def _unused(self, messages: Iterator[int]) -> Iterator[JsonBody]:
+        for message in messages:
             if message not in self._used:
                 self._used.add(message)
                 yield {"type": "broadcast", "message": message}

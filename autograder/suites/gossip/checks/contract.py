@@ -26,6 +26,7 @@ class Contract(ABC):
     Attributes:
         timeout: The seconds for which a walk waits for a reply.
         allows_overlap: Whether the checks can judge concurrent requests, apart from a burst.
+        has_edge_cases: Whether the requests and faults include the handout's hardening cases.
         patience: The seconds after which the state is overdue.
         earlier_steps: In a minimized run, the steps of the scenarios that passed. A failure's script
             includes them, because all scenarios share the nodes' state.
@@ -33,6 +34,7 @@ class Contract(ABC):
 
     timeout = 0.5
     allows_overlap = True
+    has_edge_cases = False
 
     def __init__(self, cluster: Cluster, patience: float = PATIENCE) -> None:
         self.cluster = cluster
@@ -70,7 +72,7 @@ class Contract(ABC):
         return [self.update(random) for _ in range(3)]
 
     def boundary_updates(self, node: str) -> Iterable[JsonBody]:
-        """Return updates for a node that cover the unusual keys and values, in case no walk drew them."""
+        """Return updates for a node that cover the rare keys and values, in case no walk drew them."""
         return []
 
     def may_fail(self, body: JsonBody, error: RPCError) -> bool:

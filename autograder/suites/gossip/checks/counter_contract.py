@@ -7,7 +7,7 @@ from random import Random
 from autograder.maelstrom.workloads.counters import READ
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.contract import Contract
-from autograder.suites.gossip.explanations.lost_additions import diagnose_count
+from autograder.suites.gossip.checks.lost_additions import diagnose_count
 from autograder.suites.gossip.harness.calls import JsonBody, call, calls_of, last_reply
 from autograder.suites.gossip.harness.observations import crashes
 from labs.node import RPCError
@@ -26,7 +26,7 @@ class CounterContract(Contract):
     def begin_scenario(self, number: int, random: Random) -> None:
         # Repeated amounts are new in each scenario, so that old additions explain no error.
         self._amount = random.randrange(100, 1000)
-        self._other = random.choice((0, 0, 1, 2**32 + number))
+        self._other = random.choice((0, 0, 1, 100_000 + number))
 
     def update(self, random: Random) -> JsonBody:
         amount = random.choice(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from random import Random
 from typing import Any
 
@@ -20,9 +20,23 @@ from autograder.suites.gossip.checks.log_replies import (
 from autograder.suites.gossip.harness.calls import JsonBody, call, calls_of
 from autograder.suites.support.scenarios.scripts import log_step
 
+_KEYS = "k{}", "k{}0", "k{}1", "k{}2"
+_MESSAGES = 0, 1, 7, 42
 # Keys that collide if a program joins them with a number, splits them or normalizes them.
-_KEYS = "k{}", "k{}0", "k{}1", "K{}", "k{}-0", "k{}_0", "k{}:0", "k{} é", "{}", "0{}", "committed"
-_MESSAGES: Any = 0, 7, False, -1, None, "", [], [0, 1], {"k": 1}, "a\nb\u2028", "x" * 5000
+_UNUSUAL_KEYS = (
+    "k{}",
+    "k{}0",
+    "k{}1",
+    "K{}",
+    "k{}-0",
+    "k{}_0",
+    "k{}:0",
+    "k{} é",
+    "{}",
+    "0{}",
+    "committed",
+)
+_UNUSUAL_MESSAGES: Any = 0, 7, False, -1, None, "", [], [0, 1], {"k": 1}, "a\nb\u2028", "x" * 5000
 _SPREAD_KEYS = "k1", "k2", "k4"
 
 
@@ -30,9 +44,13 @@ class LogContract(Contract):
     """Every node returns each acknowledged message at its offset, and lists the greatest commits."""
 
     def begin_scenario(self, number: int, random: Random) -> None:
-        others = random.sample(_KEYS[1:], random.choice((0, 1, 2, 2)))
-        self._keys = tuple(key.format(1 + number % 2) for key in (_KEYS[0], *others))
-        self._repeated = random.choice(_MESSAGES)
+        (first, *rest), messages = self._keys_and_messages()
+        others = random.sample(rest, random.choice((0, 1, 2, 2)))
+        self._keys = tuple(key.format(1 + number % 2) for key in (first, *others))
+        self._repeated = random.choice(messages)
+
+    def _keys_and_messages(self) -> tuple[Sequence[str], Sequence[Any]]:
+        return (_UNUSUAL_KEYS, _UNUSUAL_MESSAGES) if self.has_edge_cases else (_KEYS, _MESSAGES)
 
     def update(self, random: Random) -> JsonBody:
         if random.random() < 0.4 and (offsets := self._some_offsets(random)):
@@ -61,7 +79,7 @@ class LogContract(Contract):
         return [{"type": "send", "key": self._keys[0], "msg": 1000 + n} for n in range(size)]
 
     def boundary_updates(self, node: str) -> Iterator[JsonBody]:
-        for key, message in zip(_KEYS, _MESSAGES, strict=True):
+        for key, message in zip(*self._keys_and_messages(), strict=True):
             yield {"type": "send", "key": key.format(1), "msg": message}
         yield self._commit_latest()
 
@@ -95,8 +113,8 @@ class LogContract(Contract):
 
     async def _check_accepts(self, overdue: bool) -> None:
         key = self._keys[0]
-        for node in self.cluster.members:
-            reply = await call(self.cluster, node, {"type": "send", "key": key, "msg": node})
+        for number, node in enumerate(self.cluster.members):
+            reply = await call(self.cluster, node, {"type": "send", "key": key, "msg": number})
             offsets = {key: SEND_RPC.read(node, reply).offset}
             await call(self.cluster, node, {"type": "commit_offsets", "offsets": offsets})
 

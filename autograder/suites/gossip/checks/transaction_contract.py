@@ -25,15 +25,22 @@ _WIDE = 130  # keys of an unusually large transaction
 
 class _TransactionContract(Contract):
     verbs: tuple[str, ...] = "r", "w", "w"
-    values: tuple[Any, ...] = 0, -1, 2**53 + 1
+    unusual_values: tuple[Any, ...] = 0, -1, 2**53 + 1
+    invalid_share = 0.15  # of the updates, which have an unknown operation
 
     def __init__(self, cluster: Cluster, patience: float = PATIENCE) -> None:
         super().__init__(cluster, patience)
         self._new_keys = count(BURST_KEYS)
         self._scans: set[Call] = set()
 
+    @property
+    def values(self) -> tuple[Any, ...]:
+        """The values that transactions write repeatedly."""
+        return self.unusual_values if self.has_edge_cases else (0, 1, 7)
+
     def begin_scenario(self, number: int, random: Random) -> None:
-        keys = 0, -1, 2**32, *range(10 * number, 10 * number + 5)
+        shared = (0, -1, 2**32) if self.has_edge_cases else (0, 1, 2)  # among all scenarios
+        keys = *shared, *range(10 * number + 3, 10 * number + 8)
         self._keys = random.sample(keys, random.choice((2, 3, 6)))
         self._repeated = random.choice(self.values)
 
@@ -48,12 +55,12 @@ class _TransactionContract(Contract):
                 txn.append([verb, key, value])
         if random.random() < 0.04:
             txn += (["w", key, random.randrange(10_000)] for key in range(1000, 1000 + _WIDE))
-        if random.random() < 0.15:
+        if random.random() < self.invalid_share:
             txn.insert(random.randint(0, len(txn)), ["increment", self._keys[0], 1])
         return {"type": "txn", "txn": txn}
 
     def query(self, random: Random) -> JsonBody:
-        keys = random.choices(self._keys, k=random.randrange(4))
+        keys = random.choices(self._keys, k=random.randint(0 if self.has_edge_cases else 1, 3))
         return {"type": "txn", "txn": [["r", key, None] for key in keys]}
 
     def burst(self, random: Random, size: int) -> list[JsonBody]:
@@ -93,12 +100,14 @@ class SerialContract(_TransactionContract):
     timeout = 5.0
     allows_overlap = False
     verbs = "r", "w", "append", "append"
-    values = 0, 0, -1, 2**53 + 1, "", "a\nb", [7], [7], [[1], 2]
+    unusual_values = 0, 0, -1, 2**53 + 1, "", "a\nb", [7], [7], [[1], 2]
 
     def may_fail(self, body: JsonBody, error: RPCError) -> bool:
         return error.definite  # `check_serial` decides whether it was invalid
 
     def boundary_updates(self, node: str) -> list[JsonBody]:
+        if not self.has_edge_cases:
+            return super().boundary_updates(node)
         appends = [["append", 499, value] for value in (None, *self.values)]
         own_list = [["w", 498, [7]], ["r", 498, None], ["append", 498, 8]]
         txns = ({"type": "txn", "txn": txn} for txn in (appends, own_list))
@@ -115,6 +124,7 @@ class UncommittedContract(_TransactionContract):
     """All nodes end with the values that one order of the transactions leaves."""
 
     allows_dirty_reads = True
+    invalid_share = 0.0
 
     def may_fail(self, body: JsonBody, error: RPCError) -> bool:
         return any(verb not in self.verbs for verb, _, _ in body["txn"])
@@ -142,6 +152,7 @@ class CommittedContract(UncommittedContract):
     """The contract without dirty reads, on nodes whose wall clocks differ."""
 
     allows_dirty_reads = False
+    invalid_share = _TransactionContract.invalid_share
 
     async def prepare(self, random: Random) -> None:
         log_step(self.cluster, "the nodes' wall clocks differ by hours")

@@ -9,7 +9,7 @@ from typing import Any
 
 from autograder.base.wording import at, short
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.explanations.causes import requirement_for
+from autograder.suites.gossip.checks.anomalies import requirement_for
 from autograder.suites.gossip.harness.calls import Call, calls_of
 from autograder.suites.gossip.harness.observations import crashes
 from autograder.testkit import Cluster, Requirement, Violation

@@ -5,22 +5,25 @@ from __future__ import annotations
 from typing import Any
 
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.explanations.causes import (
+from autograder.suites.gossip.checks.anomalies import (
+    anomaly_failure,
     availability,
-    explain_anomaly,
-    explain_wrong_total,
+    check_broadcasts_survive,
+    wrong_total_failure,
 )
 from autograder.suites.gossip.harness.observations import forbidden_request
-from autograder.testkit import Cluster, Run, Violation
+from autograder.testkit import Broadcast, Cluster, Run, Violation
 
 
 def check_history(run: Run) -> dict[str, Any]:
     """Check a history like `Run.check`, and cite a requirement if it fails."""
+    if isinstance(run.workload, Broadcast):
+        check_broadcasts_survive(run)
     try:
         return run.check()
     except Violation:
         finding, _ = run.judge()
-    raise explain_anomaly(run, finding)
+    raise anomaly_failure(run, finding)
 
 
 async def check_counter(run: Run) -> None:
@@ -30,7 +33,7 @@ async def check_counter(run: Run) -> None:
     except Violation as error:
         if run.judge()[0].anomaly != "wrong-total":
             raise
-        raise await explain_wrong_total(run, error) from None
+        raise await wrong_total_failure(run, error) from None
 
 
 def check_services(cluster: Cluster) -> None:

@@ -12,7 +12,7 @@ from autograder.base.wording import at
 from autograder.cluster.runner.rejected import ReplyTo, last_response
 from autograder.maelstrom.latency import is_client
 from autograder.report.diagram_input import decode_body
-from autograder.suites.gossip.explanations.causes import availability
+from autograder.suites.gossip.checks.anomalies import availability
 from autograder.testkit import Cluster, Event, Member
 from labs.node import RPCError
 

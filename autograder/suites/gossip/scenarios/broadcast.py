@@ -23,7 +23,6 @@ from autograder.suites.gossip.scenarios.broadcast_faults import (
 from autograder.testkit import Cluster, Member, Run
 from labs.node import RPCError
 
-_EXTREME_MESSAGES = (2**32, -1)
 _MESSAGES_PER_NODE = 30
 _MESSAGES_PER_SIDE = 12
 _BROADCAST_INTERVAL = 0.25  # seconds between broadcasts under continuous load
@@ -46,7 +45,7 @@ async def check_resends_after_restart(cluster: Cluster, outage: float = _PARTITI
     """Check that a restarted node propagates the messages that it acknowledged in a long partition."""
     node = servers(cluster)[0]
     async with long_outage(cluster, node, outage):
-        for message in _EXTREME_MESSAGES:
+        for message in (4 * UNUSED_MESSAGE, 4 * UNUSED_MESSAGE + 1):
             await try_broadcast(cluster, node.id, message)
         await cluster.lose_power(node)
         await cluster.restart(node)

@@ -149,15 +149,11 @@ class Acknowledgement:
 
 
 async def lose_power_in_writes(cluster: Cluster) -> None:
-    """Crash each node between a write and its fsync, in three rounds.
-
-    The first two rounds cut the power. The third only kills the process, which keeps the unsynced
-    data. Every restart is followed by another power loss.
-    """
-    for crash in (cluster.lose_power, cluster.lose_power, cluster.crash):
+    """Cut each node's power between a write and its fsync, and again soon after, in three rounds."""
+    for _ in range(3):
         for member in servers(cluster):
             await wait_for_write(cluster, member)
-            await crash(member)
+            await cluster.lose_power(member)
             await cluster.restart(member)
             await asyncio.sleep(0.1)
             await cluster.lose_power(member)

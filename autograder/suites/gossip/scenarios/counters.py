@@ -16,7 +16,7 @@ from autograder.maelstrom.stores import Sequential
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.checks.counter_contract import CounterContract
-from autograder.suites.gossip.explanations.lost_additions import diagnose_count
+from autograder.suites.gossip.checks.lost_additions import diagnose_count
 from autograder.suites.gossip.harness.calls import call
 from autograder.suites.gossip.harness.outages import OUTAGE, extend_message_limit, long_outage
 from autograder.suites.gossip.harness.restarts import each_crash_point, new_group

@@ -12,8 +12,8 @@ from random import Random
 
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.nemesis import only_between_servers
+from autograder.suites.gossip.checks.anomalies import availability
 from autograder.suites.gossip.checks.contract import Contract
-from autograder.suites.gossip.explanations.causes import availability
 from autograder.suites.gossip.harness.calls import JsonBody, describe
 from autograder.suites.gossip.harness.outages import other_servers
 from autograder.suites.support.scenarios.walks import Walk, action
@@ -192,11 +192,19 @@ class CrashWalk(Walk):
         ) as killed:
             await self.request(node, self.contract.update(random))
             await asyncio.sleep(_TRANSIT)
-        await self.restart(*killed, lose_power=random.random() < 0.6)
+        await self.recover(*killed, lose_power=random.random() < 0.6)
+
+    async def recover(self, *killed: Member, lose_power: bool) -> None:
+        """Restart nodes that were killed between two disk operations.
+
+        Only an edge case keeps their unsynced data, because a later power failure can still undo it.
+        """
+        await self.restart(*killed, lose_power=lose_power or not self.contract.has_edge_cases)
 
     @action(0.2)
     async def crash_in_recovery(self, random: Random) -> None:
-        await self.interrupt_recovery(self.pick(random), random)
+        if self.contract.has_edge_cases:
+            await self.interrupt_recovery(self.pick(random), random)
 
     async def interrupt_recovery(self, node: Member, random: Random) -> None:
         """Cut a node's power. If it changes a file as it restarts, crash it at each next operation."""

@@ -11,6 +11,7 @@ from autograder.cluster import seeds
 from autograder.cluster.runner.variants import Test, Variant
 from autograder.maelstrom.driver import set_up
 from autograder.maelstrom.latency import between_servers
+from autograder.suites.gossip.checks.contract import Contract
 from autograder.suites.gossip.checks.workloads import check_services
 from autograder.suites.gossip.harness.calls import describe
 from autograder.suites.gossip.harness.nodes import allow_scripted_messages, contract_of
@@ -23,6 +24,7 @@ from autograder.suites.support.scenarios.walks import run_walks
 from autograder.testkit import Cluster, Echo, Load
 
 _STEPS = 16
+_EDGE_CASE_WALKS = 3
 _PAUSE_POINTS = 4
 _PAUSE = 1.2  # seconds, which outlast the default timeout of a call to a service
 _STALLS = (Held.WRITES, False), (Held.RETRIES, False), (Held.WRITES, True), (Held.OUTCOMES, True)
@@ -49,11 +51,25 @@ def with_generated_scenarios(
     return decorate
 
 
-async def _run(cluster: Cluster, program: str, nodes: int, walks: int, backlog: int) -> None:
+async def run_edge_cases(cluster: Cluster, program: str, nodes: int) -> None:
+    """Run walks with unusual keys and values and with failures in a row, for a hardening test."""
+    contract = await _start(cluster, program, nodes)
+    contract.has_edge_cases = True
+    new_walk = partial(NetworkWalk if nodes > 1 else CrashWalk, contract)
+    await _run_sequence(new_walk(_EDGE_CASE_WALKS), sequences.meet_edge_cases)
+    await run_walks(cluster, new_walk, _EDGE_CASE_WALKS if cluster.engine.virtual else 1, _STEPS)
+
+
+async def _start(cluster: Cluster, program: str, nodes: int) -> Contract:
     run = await set_up(cluster, Echo(), program, Load(nodes=nodes))  # the workload is never run
     allow_scripted_messages(cluster, run.validator, nodes)
     contract = contract_of(cluster)
     await contract.prepare(seeds.stream(cluster.seed, "prepare"))
+    return contract
+
+
+async def _run(cluster: Cluster, program: str, nodes: int, walks: int, backlog: int) -> None:
+    contract = await _start(cluster, program, nodes)
     new_walk = partial(NetworkWalk if nodes > 1 else CrashWalk, contract)
     if not cluster.engine.virtual:  # all scenarios would exceed a run's limit on real time
         await run_walks(cluster, new_walk, 1, _STEPS)

@@ -37,10 +37,9 @@ _MIN_SUCCESS_RATE = 0.99  # without faults
 _MANY_MESSAGES, _BATCH_SIZE = (500, 50)
 RECOVERY_TIME = 5.0  # seconds after a fault until every node must accept messages
 _IDENTICAL_ROUNDS = 10
+_LONG_LOG = 300  # messages
 _FORWARDING_TIME = 0.2  # seconds for which a send may wait in a batch before its owner is killed
 _SLOW_LINK_DELAY = 0.02  # seconds
-
-_UNUSUAL_MESSAGES: list[Any] = [0, "", None, False, [], {}, {"k": 99}, "a\nb\u2028c\x85", 1]
 
 
 async def run_kafka(
@@ -175,20 +174,17 @@ async def commit_concurrently(script: Script, times: int = 5) -> None:
         await _list_at_every_client(script, keys)
 
 
-async def check_unusual_messages(script: Script) -> None:
-    """Check that any JSON value can be a message, including falsy ones."""
+async def check_long_log(script: Script) -> None:
+    """Check that polls return all messages of a log that is too long for one reply."""
     cluster, [node, *_] = script.run.cluster, script.run.nodes
-    messages = (
-        [*_UNUSUAL_MESSAGES, *range(2, 300)] if len(script.run.nodes) == 1 else _UNUSUAL_MESSAGES
-    )
-    for message in messages:
-        await call(cluster, node, {"type": "send", "key": "odd", "msg": message})
+    for message in range(_LONG_LOG):
+        await call(cluster, node, {"type": "send", "key": "long", "msg": message})
     await LogContract(cluster, POLL_LAG).verify_at_deadline()
 
 
 async def check_identical_messages(run: Run) -> None:
     """Check that equal messages, sent concurrently to all nodes and repeatedly, get distinct offsets."""
-    body = {"type": "send", "key": "twins", "msg": "again"}
+    body = {"type": "send", "key": "twins", "msg": 7}
     for _ in range(_IDENTICAL_ROUNDS):
         await asyncio.gather(*(attempt(run.cluster, node, body) for node in run.nodes))
     check_messages(run.cluster)
@@ -204,7 +200,7 @@ async def check_appended_once(run: Run) -> None:
     for key in ("once", "and once more"):
         # one of them may have to forward it
         for sender, other in ((first, second), (second, first)):
-            body = {"type": "send", "key": key, "msg": sender.id}
+            body = {"type": "send", "key": key, "msg": run.nodes.index(sender)}
             with cluster.network.cut([other.id], [sender.id]):
                 sending = asyncio.ensure_future(attempt(cluster, sender, body))
                 await asyncio.sleep(_FORWARDING_TIME)
@@ -274,7 +270,7 @@ async def check_many_messages(run: Run) -> None:
     cluster, node = run.cluster, run.nodes[0]
 
     async def send(key: str, number: int) -> int:
-        return await attempt(cluster, node, {"type": "send", "key": key, "msg": f"{number:050}"})
+        return await attempt(cluster, node, {"type": "send", "key": key, "msg": number})
 
     total = await send("seldom", 1)
     for first in range(0, _MANY_MESSAGES, _BATCH_SIZE):
@@ -294,10 +290,12 @@ async def check_crash_points(cluster: Cluster, program: str) -> None:
     """Check that acknowledged sends and commits survive a crash at each disk operation."""
     [node] = await new_group(cluster, program, 1)
     await call(cluster, node, {"type": "send", "key": "k", "msg": 1})
-    await call(cluster, node, {"type": "commit_offsets", "offsets": {"k": 7}})
+    sends = ({"type": "send", "key": "c", "msg": message} for message in range(3))
+    _, old, new = [(await call(cluster, node, body))["offset"] for body in sends]
+    await call(cluster, node, {"type": "commit_offsets", "offsets": {"c": old}})
     for request in (
         {"type": "send", "key": "k", "msg": 2},
-        {"type": "commit_offsets", "offsets": {"k": 8}},
+        {"type": "commit_offsets", "offsets": {"c": new}},
     ):
         async for when in each_crash_point(cluster, node, request):
             if (polled := await poll_all(cluster, node, "k")) not in ([1], [1, 2]):
@@ -310,11 +308,11 @@ async def check_crash_points(cluster: Cluster, program: str) -> None:
                     f"polls of {node.id} returned {polled}; expected [1] or [1, 2]. In a new group of one "
                     f"node, it had acknowledged message 1, {crash}"
                 )
-            reply = await call(cluster, node, {"type": "list_committed_offsets", "keys": ["k"]})
-            if reply["offsets"].get("k") not in (7, 8):
+            reply = await call(cluster, node, {"type": "list_committed_offsets", "keys": ["c"]})
+            if reply["offsets"].get("c") not in (old, new):
                 raise req.LOG_SURVIVES.broken(
-                    f"{node.id} listed {reply['offsets']}; expected offset 7 or 8. In a new group of one "
-                    f"node, it had acknowledged the commit of offset 7, {crash}",
+                    f"{node.id} listed {reply['offsets']}; expected offset {old} or {new}. In a new "
+                    f"group of one node, it had acknowledged the commit of offset {old}, {crash}",
                     rejected=last_reply(cluster, node.id),
                 )
 

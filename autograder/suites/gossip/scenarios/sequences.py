@@ -11,6 +11,7 @@ from typing import Any
 
 from autograder.suites.gossip.harness.calls import JsonBody
 from autograder.suites.gossip.scenarios.fault_walks import REWRITES, CrashWalk, Held, NetworkWalk
+from autograder.testkit import Member
 
 Steps = Iterator[Coroutine[Any, Any, object]]
 _GIVES_UP_WITHIN = 5.0  # seconds, after which no client waits for a reply
@@ -135,7 +136,7 @@ def grow(walk: CrashWalk, random: Random, size: int) -> Steps:
     async def crash_in_compaction(bodies: list[JsonBody], skip: int) -> None:
         with walk.killing(lambda access: access.event in REWRITES, skip) as killed:
             await walk.send_burst(first, bodies)
-        await walk.restart(*killed, lose_power=skip % 2 == 0)
+        await walk.recover(*killed, lose_power=skip % 2 == 0)
 
     yield walk.isolate(last)
     yield build_backlog(contract.burst(random, size), contract.burst(random, size))
@@ -153,12 +154,24 @@ def grow(walk: CrashWalk, random: Random, size: int) -> Steps:
         for skip in 1, 2, 3, 8:
             yield crash_in_compaction(contract.burst(random, min(size, _COMPACTS_WITHIN)), skip)
         yield walk.verify()
-    for body in contract.boundary_updates(first.id):
-        yield walk.request(first, body)
+    yield from send_boundary_updates(walk, first)
+
+
+def send_boundary_updates(walk: CrashWalk, node: Member) -> Steps:
+    """Send the contract's rare updates, and verify them before and after a power failure."""
+    for body in walk.contract.boundary_updates(node.id):
+        yield walk.request(node, body)
     yield walk.verify()
     yield walk.restart(*walk.nodes, lose_power=True)
     yield walk.verify()
-    yield walk.isolate(first)
-    yield walk.request(first, contract.update(random))
-    yield walk.interrupt_recovery(first, random)
-    yield walk.request(first, contract.update(random))
+
+
+def meet_edge_cases(walk: CrashWalk, random: Random) -> Steps:
+    """Send unusual keys and values, and then crash a node while it restarts."""
+    node = walk.pick(random)
+    yield walk.request(node, walk.contract.update(random))
+    yield from send_boundary_updates(walk, node)
+    yield walk.isolate(node)
+    yield walk.request(node, walk.contract.update(random))
+    yield walk.interrupt_recovery(node, random)
+    yield walk.request(node, walk.contract.update(random))

@@ -9,8 +9,8 @@ from typing import Any
 from autograder.checkers.calls import succeeded
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.workload import Request
+from autograder.suites.gossip.checks.anomalies import isolation
 from autograder.suites.gossip.checks.broadcast_contract import BroadcastContract
-from autograder.suites.gossip.explanations.causes import isolation
 from autograder.suites.gossip.harness.calls import call
 from autograder.suites.gossip.harness.outages import next_message
 from autograder.suites.gossip.scenarios.broadcast import try_broadcast

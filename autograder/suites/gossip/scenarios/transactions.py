@@ -11,9 +11,9 @@ from autograder.base.wording import at
 from autograder.checkers import Operation, judge_transactions
 from autograder.checkers.history import no_answer
 from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.checks.anomalies import availability, requirement_for
 from autograder.suites.gossip.checks.transaction_contract import UncommittedContract
-from autograder.suites.gossip.explanations.causes import availability, requirement_for
-from autograder.suites.gossip.explanations.evidence import describe_spread
+from autograder.suites.gossip.explanations import describe_spread
 from autograder.suites.gossip.harness.calls import call, last_reply
 from autograder.suites.gossip.harness.nodes import start_pair
 from autograder.suites.gossip.harness.observations import crashes

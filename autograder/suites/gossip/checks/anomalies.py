@@ -1,4 +1,4 @@
-"""The choice of the requirement that a failed request, or an anomaly in a history, breaks.
+"""The requirement that a failed request, or an anomaly in a history, breaks.
 
 An update that some node still lacks may only be late, which is a failure of progress. It counts as
 lost only if no node has it.
@@ -11,11 +11,10 @@ from itertools import pairwise
 from autograder.base.wording import at
 from autograder.checkers import Finding, judge_transactions
 from autograder.checkers.calls import is_open, succeeded
-from autograder.checkers.finding import fail
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.explanations.evidence import describe_counts, describe_spread
-from autograder.suites.gossip.explanations.lost_additions import diagnose_count
+from autograder.suites.gossip.checks.lost_additions import diagnose_count
+from autograder.suites.gossip.explanations import describe_counts, describe_spread
 from autograder.suites.gossip.harness.observations import crashes, forbidden_request, program_of
 from autograder.suites.gossip.harness.outages import extend_message_limit
 from autograder.testkit import Cluster, Requirement, Run, TxnListAppend, Violation
@@ -26,7 +25,6 @@ _ANOMALIES = {
     "null-id": req.STRING_ID,
     "duplicate-id": req.DISTINCT_IDS,
     "impossible-element": req.VALID_READ,
-    "lost-element": req.MESSAGE_SURVIVES,
     "impossible-count": req.COUNTED_ONCE,
     "rejected-update": req.REJECTED_UPDATE,
     "wrong-offset": req.OWN_OFFSET,
@@ -53,11 +51,9 @@ _AVAILABILITY = {
 }
 
 
-def explain_anomaly(run: Run, finding: Finding) -> Violation:
+def anomaly_failure(run: Run, finding: Finding) -> Violation:
     """Return the failure for an anomaly, or for an earlier one that has caused it."""
-    if finding.anomaly == "missing-element":
-        finding = _find_crash_loss(run) or finding
-    elif program_of(run.cluster) == "transactions":
+    if program_of(run.cluster) == "transactions":
         finding = _earliest_anomaly(run, finding)
     sentence, evidence = finding.sentence, finding.evidence
     facts = Facts(involved=[op.node for op in evidence])
@@ -69,7 +65,7 @@ def explain_anomaly(run: Run, finding: Finding) -> Violation:
     return _requirement(run, finding).broken(sentence, evidence, finding.cycle, **facts)
 
 
-async def explain_wrong_total(run: Run, error: Violation) -> Violation:
+async def wrong_total_failure(run: Run, error: Violation) -> Violation:
     """Return the failure for a counter's wrong total, after finding out whether it is only stale."""
     requirement, nodes = await _for_wrong_total(run), [op.node for op in error.evidence]
     return requirement.broken(f"{error}{describe_counts(run)}", error.evidence, involved=nodes)
@@ -122,8 +118,8 @@ def _earliest_anomaly(run: Run, finding: Finding) -> Finding:
     return finding
 
 
-def _find_crash_loss(run: Run) -> Finding | None:
-    """Find an acknowledged broadcast that its node forgot in a crash, and that no node has at the end.
+def check_broadcasts_survive(run: Run) -> None:
+    """Check that no acknowledged broadcast has vanished in its node's crash, and from all final reads.
 
     Most lost messages must have vanished in this way, because a few may do so by coincidence.
     """
@@ -141,13 +137,13 @@ def _find_crash_loss(run: Run) -> Finding | None:
                     forgotten.append((add, read, times[0]))
                 break
     if 2 * len(forgotten) <= len(lost):
-        return None
+        return
     add, read, time = forgotten[0]
     sentence = (
         f"the final reads on all nodes are missing message {add.args[0]}, although {add.node} "
         f"acknowledged it {at(add.returned)}, before it crashed {at(time)}"
     )
-    return fail(sentence, add, read, anomaly="lost-element")
+    raise req.MESSAGE_SURVIVES.broken(sentence, [add, read], involved=[add.node])
 
 
 async def _for_wrong_total(run: Run) -> Requirement:
