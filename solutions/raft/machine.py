@@ -19,12 +19,13 @@ class Place:
 
 
 class Machine(Protocol):
-    """The state machine. Raft calls these methods, and they may call `submit` and `compact`."""
+    """The state machine. Raft calls these methods, and `apply` may call `compact`."""
 
     def apply(self, place: Place, command: Any) -> None:
         """Execute a committed command. Raft passes each command once, in log order.
 
-        The first call comes after Raft's `__init__` has returned.
+        The first call comes after Raft's `__init__` has returned. In a group of several servers, no call
+        comes from inside `submit`, because a commit needs a follower's reply.
         """
 
     def restore(self, index: int, snapshot: str) -> None:

@@ -83,8 +83,7 @@ class Raft(Part):
         """Append a command to the log and return its place, or None if this is not the leader.
 
         Return without waiting for replication, so the command may never be committed. If it is, the
-        state machine receives it with this place and with the value that it has now, even if the
-        caller modifies it afterwards (for example, by clearing and refilling a list).
+        state machine receives it with this place.
         """
         # BEGIN SOLUTION: Step 3B.3. The entry is sent from step 3B.4 on, and committed from 3B.5.
         if not self.leads:

@@ -97,11 +97,11 @@ REJECTS_OLD_TERM = Requirement(
     Kind.DEVIATION,
     "A server rejects a request of an earlier term, and replies with its own term (Figure 2).",
 )
-ELECTION_COST = Requirement(
+LEADS_ALONE = Requirement(
     ELECTIONS,
-    Kind.COST,
-    "A group of three sends at most 30 requests before it has its first leader.",
-    clause="Cost of an election",
+    Kind.PROGRESS,
+    "The only server of a group elects itself.",
+    clause="Group of one",
 )
 
 # ---- rule 2 --------------------------------------------------------------------------------------
@@ -109,11 +109,17 @@ ELECTION_COST = Requirement(
 KEEPS_CONTACT = Requirement(
     HEARTBEATS,
     Kind.PROGRESS,
-    "A leader sends each follower a message at least every 0.2 s, whether or not the follower "
+    "A leader sends each follower a message at least every 0.5 s, whether or not the follower "
     "replies.",
 )
 IDLE_RATE = Requirement(
-    HEARTBEATS, Kind.COST, "An idle leader sends each follower at most 20 messages per second."
+    HEARTBEATS, Kind.COST, "An idle leader sends each follower at most 50 messages per second."
+)
+STEADY_HEARTBEATS = Requirement(
+    HEARTBEATS,
+    Kind.COST,
+    "An idle leader sends each follower a message at least every 0.2 s, and at most 20 per second.",
+    clause="Steady heartbeats",
 )
 FOLLOWS = Requirement(
     HEARTBEATS,
@@ -152,19 +158,13 @@ LATENCY = Requirement(
     Kind.COST,
     "On a fast network, a leader that reaches a majority sends, commits and applies a command within "
     "30 ms.",
-    clause="Fast network",
-)
-BATCH_COST = Requirement(
-    COMMANDS,
-    Kind.COST,
-    "Eleven commands cost a group of three at most 42 requests.",
-    clause="Many commands",
+    clause="Low latency",
 )
 SENDS_ONCE = Requirement(
     COMMANDS,
     Kind.COST,
-    "On a reliable network, a leader sends a large command to each follower only once.",
-    clause="Large commands",
+    "A leader stops sending an entry to a follower that has acknowledged it.",
+    clause="Acknowledged entries",
 )
 
 # ---- rule 4 --------------------------------------------------------------------------------------
@@ -276,15 +276,12 @@ NO_ROLLBACK = _safety(
     clause="Old snapshot",
 )
 NO_NEEDLESS_RESTORE = Requirement(
-    SNAPSHOTS,
-    Kind.DEVIATION,
-    "A server calls `restore` only with a snapshot that covers entries that it has not committed yet.",
-    clause="Old snapshot",
+    SNAPSHOTS, Kind.DEVIATION, "A server calls `restore` only if it has a snapshot."
 )
 RESTORES_AT_START = Requirement(
     SNAPSHOTS,
     Kind.DEVIATION,
-    "A restarted server restores its latest snapshot once, before `__init__` returns.",
+    "A restarted server restores its latest snapshot before `__init__` returns.",
 )
 RESTORES = _safety(SNAPSHOTS, "A server restores its snapshot before it applies any later entry.")
 KEEPS_SNAPSHOT = _safety(
@@ -329,7 +326,7 @@ ONE_VOTE = _safety(
 ONE_VOTE_DESPITE_FAULTS = _safety(
     ELECTION_SAFETY,
     "A server votes for at most one candidate per term. It saves the vote before it sends it, and "
-    "keeps it across a restart or a failed write (rule 6).",
+    "keeps it until the term ends, despite any fault (rule 6).",
 )
 TERM_NEVER_DECREASES = _safety(ELECTION_SAFETY, "A server's term never decreases.")
 

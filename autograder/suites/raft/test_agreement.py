@@ -5,18 +5,48 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.harness.group import INVARIANTS, REQUEST_TYPES, start
+from autograder.suites.raft.harness import one_server
+from autograder.suites.raft.harness.group import INVARIANTS, start
 from autograder.suites.raft.harness.timing import LOSSY_ELECTION_LIMIT
-from autograder.testkit import Cluster, enforces, points, rules
+from autograder.suites.raft.scenarios import leader_rules
+from autograder.suites.raft.scenarios.starting_states import Scenario
+from autograder.testkit import Cluster, enforces, hardening, points, rules, variants
 
-_MAX_REQUESTS = 42  # requests that eleven commands would take one by one in a group of three
 _LARGE_COMMAND = 5_000  # bytes
+_MAX_COPIES = 4  # of a command for each follower; resending the whole log makes over five
+_MAX_PROBES = 10  # limit on the requests to find the end of a log that is sixty entries behind
+_MAX_REJECTIONS = 42  # the same in a group, where a leader may have several requests in flight
 
 
 @points(1)
 @enforces(3, 4)
 async def test_cost_of_commands(cluster: Cluster) -> None:
-    """§5.3: a command is sent to each follower once, and catching up or a batch takes few requests."""
+    """§5.3: a leader sends each follower the entries that it lacks, and not the whole log each time."""
+    group = await start(cluster, 3, lenient=True)
+    await group.agree()
+    began = cluster.now
+    for _ in range(10):
+        await group.agree(group.command() * (_LARGE_COMMAND // 10))
+    size, limit = group.sent_bytes(began), 2 * _MAX_COPIES * 10 * _LARGE_COMMAND
+    if size >= limit:
+        names = [server.id for server in group.servers]
+        raise req.SENDS_ONCE.broken(
+            f"replicating ten commands of {_LARGE_COMMAND} bytes to two followers took {size} bytes; "
+            f"expected under {limit}{group.last_exchange(*names)}"
+        )
+
+
+async def _probe_a_scripted_follower(cluster: Cluster) -> None:
+    attempts = await leader_rules.empty_follower(await one_server.start(cluster))
+    if attempts > _MAX_PROBES:
+        raise req.REPAIR_COST.broken(
+            f"n3's log is empty, and n1 sent it {attempts} AppendEntries requests to reach entry 1; "
+            f"expected at most {_MAX_PROBES}",
+            involved=["n3"],
+        )
+
+
+async def _probe_in_a_group(cluster: Cluster) -> None:
     group = await start(cluster, 3, lenient=True)
     lagging = group.servers[0]  # its log stays empty meanwhile
     with group.cut_off(lagging):
@@ -28,33 +58,25 @@ async def test_cost_of_commands(cluster: Cluster) -> None:
         began = cluster.now
         new = await group.leader()
         await group.agree()
-        # Rule 4 limits the search for where to resume, not the requests that carry the entries.
+        # The handout limits the search for where to resume, not the requests that carry the entries.
         rejections = group.rejections(began, lagging, new)
-    if rejections > _MAX_REQUESTS:
+    if rejections > _MAX_REJECTIONS:
         raise req.REPAIR_COST.broken(
             f"{lagging.id} was partitioned while sixty commands were submitted, and rejected {rejections} "
-            f"of {new.id}'s requests before it caught up; expected at most {_MAX_REQUESTS}, which "
-            "is more lenient than the rule's budget",
+            f"of {new.id}'s requests before it caught up; expected at most {_MAX_REJECTIONS}, which "
+            "is more lenient than the handout's limit",
             involved=[lagging.id, new.id],
         )
-    await group.agree()
-    leader, began = await group.leader(), cluster.now
-    await asyncio.gather(*(group.submit(leader, group.command()) for _ in range(10)))
-    await group.agree()
-    requests = group.sent(began, *REQUEST_TYPES)
-    if requests > _MAX_REQUESTS:
-        raise req.BATCH_COST.broken(
-            f"eleven commands took {requests} requests; expected at most {_MAX_REQUESTS}"
-        )
-    began = cluster.now
-    for _ in range(10):
-        await group.agree(group.command() * (_LARGE_COMMAND // 10))
-    size = group.sent_bytes(began)
-    if size >= 4 * 10 * _LARGE_COMMAND:
-        raise req.SENDS_ONCE.broken(
-            f"replicating ten commands of {_LARGE_COMMAND} bytes to two followers took {size} bytes; "
-            f"expected under {4 * 10 * _LARGE_COMMAND}{group.last_exchange(lagging.id, new.id)}"
-        )
+
+
+@hardening(1)
+@enforces(4)
+@variants(
+    scenario={"scripted followers": _probe_a_scripted_follower, "in a group": _probe_in_a_group}
+)
+async def test_few_rejections(cluster: Cluster, scenario: Scenario) -> None:
+    """§5.3: a leader finds the end of a log that is sixty entries behind with a few messages."""
+    await scenario(cluster)
 
 
 @points(2)

@@ -23,15 +23,14 @@ from autograder.suites.raft.scenarios import (
     follower_rules,
     full_disk,
     later_term_replies,
-    leader_rules,
     role_changes,
     term_rules,
     vote_rules,
 )
 from autograder.suites.raft.scenarios.registry import CHECKS
-from autograder.suites.raft.scenarios.starting_states import RESTARTED, Scenario, State, scenarios
+from autograder.suites.raft.scenarios.starting_states import RESTARTED, Scenario, scenarios
 from autograder.suites.raft.scenarios.vote_rules import must_refuse
-from autograder.testkit import Cluster, Member, cases, enforces, points, variants
+from autograder.testkit import Cluster, Member, cases, enforces, hardening, points, variants
 
 A, _B, _X, _Y = (Entry(100, letter) for letter in "abxy")
 Crash = Callable[[Member], Awaitable[None]]
@@ -111,10 +110,10 @@ async def test_log_survives(cluster: Cluster) -> None:
     await must_refuse(harness, 250, (4, 100))
     await harness.must_accept("n2", 300, after=(3, 200), commit=3)
     await harness.must_apply("a", "b", "c")
-    await follower_rules.odd_commands(harness, Harness.restart)
+    await follower_rules.applies_unchanged(harness, Harness.restart)
 
 
-@points(1)
+@points(2)
 @enforces(5, 6)
 @enforces(section=INVARIANTS)
 @variants(
@@ -123,7 +122,6 @@ async def test_log_survives(cluster: Cluster) -> None:
         for name, check in CHECKS.items()
         for label, scenario in scenarios(check, RESTARTED).items()
     }
-    | scenarios(leader_rules.alone, {"in a group of 1": State((), Harness.restart, servers=1)})
     | role_changes.with_power_loss({**role_changes.ELECTIONS, **role_changes.LOGS})
 )
 async def test_rules_after_a_restart(cluster: Cluster, scenario: Scenario) -> None:
@@ -134,7 +132,7 @@ async def test_rules_after_a_restart(cluster: Cluster, scenario: Scenario) -> No
     await scenario(cluster)
 
 
-@points(2)
+@points(3)
 @enforces(6)
 async def test_disk_before_answer(cluster: Cluster) -> None:
     """Figure 2: a vote or an entry is on disk before the reply is sent."""
@@ -196,7 +194,7 @@ async def test_leader_has_what_it_commits(cluster: Cluster) -> None:
         raise await harness.wrong_last_entry(last, [place], event, req.SAVES_ENTRIES)
 
 
-@points(2)
+@points(3)
 @enforces(6)
 @variants(build=_INTERRUPTED)
 async def test_killed_at_every_moment(cluster: Cluster, build: term_rules.RequestBuilder) -> None:
@@ -204,10 +202,10 @@ async def test_killed_at_every_moment(cluster: Cluster, build: term_rules.Reques
     await crash_points.crash_during(await start(cluster, 5), build)
 
 
-@points(2)
+@hardening(2)
 @enforces(6)
 async def test_full_disk(cluster: Cluster) -> None:
-    """Figure 2: a server with a full disk acknowledges nothing new, and resumes once there is space.
+    """A server with a full disk acknowledges nothing new, and resumes once there is space.
 
     It never leads a term that it could not save.
     """
@@ -216,10 +214,10 @@ async def test_full_disk(cluster: Cluster) -> None:
     await full_disk.timeout_on_a_full_disk(harness)
 
 
-@points(1)
+@hardening(1)
 @enforces(6)
 async def test_full_disk_of_a_leader(cluster: Cluster) -> None:
-    """Figure 2: a leader accepts commands again after a full disk, and applies none that it rejected.
+    """A leader accepts commands again after a full disk, and applies none that it rejected.
 
     It does not claim a later term whose entry it could not save.
     """

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from itertools import pairwise
+from typing import NamedTuple
 
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness.group import INVARIANTS
@@ -15,7 +16,10 @@ from autograder.suites.raft.harness.timing import (
     HEARTBEAT_INTERVAL,
     MARGIN,
     MAX_ELECTION_TIMEOUT,
+    MAX_HEARTBEAT_GAP,
+    MAX_HEARTBEAT_RATE,
     MAX_IDLE_RATE,
+    MAX_SILENCE,
     REACTION_TIME,
     REPLY_LIMIT,
 )
@@ -34,16 +38,21 @@ from autograder.suites.raft.scenarios.term_rules import (
     become_candidate,
     become_leader,
 )
-from autograder.testkit import Cluster, cases, enforces, points, rules, variants
-from labs.node import RPCError, Unavailable
+from autograder.testkit import (
+    Cluster,
+    Requirement,
+    cases,
+    enforces,
+    hardening,
+    points,
+    rules,
+    variants,
+)
 
 _MIN_TIMEOUT_SPREAD = 0.02  # seconds by which the shortest and the longest timeout must differ
 _MIN_ELECTIONS = 20  # unanswered elections that the test waits for, at least
 _REELECTIONS = {"in its first election": False, "after it was the leader": True}
-_FAILURES = {
-    "n2 and n3 are down": None,
-    "n2 and n3 reply with errors": Unavailable("the disk is full"),
-}
+_WITH_PEERS_DOWN = {"n2 and n3 are down": vote_rules.wins_with_two_of_four}
 
 
 @points(1)
@@ -194,27 +203,8 @@ async def test_majority_elects(cluster: Cluster, servers: int) -> None:
                 "that term",
                 details={"led": term},
             )
-    for failure in cases(cluster, _FAILURES if servers == 5 else {}):
-        await _elect_despite(harness, failure)
-
-
-async def _elect_despite(harness: Harness, failure: RPCError | None) -> None:
-    """Check that failed calls neither count as votes nor hold up the others, and no vote counts twice."""
-    voters = {"n5"}
-
-    def answer(request: ReceivedRequest) -> RPCError | None:
-        if request.peer not in voters:
-            return failure
-        harness.reply_slowly(request, agree(request))
-        return None
-
-    await harness.extend()
-    harness.responder = answer
-    for _ in range(2):
-        await harness.last_entry()  # waits for the next election
-    voters.add("n4")
-    message = "n4 and n5 granted every RequestVote after 0.2 s, but n1 sent no heartbeat"
-    await harness.next(AppendEntries, ELECTION_LIMIT, what=message)
+    for scenario in cases(cluster, _WITH_PEERS_DOWN if servers == 5 else {}):
+        await scenario(harness)
 
 
 @points(1)
@@ -228,13 +218,35 @@ async def test_far_away(cluster: Cluster) -> None:
         await harness.next(AppendEntries, ELECTION_LIMIT, what=message)
 
 
+class _Pace(NamedTuple):
+    """The longest gap and the highest rate of an idle leader's messages, and their requirements."""
+
+    gap: float
+    rate: int
+    too_slow: Requirement
+    too_fast: Requirement
+
+
 @points(2)
 @enforces(2)
 async def test_leader_is_heard(cluster: Cluster) -> None:
-    """§5.2: an idle leader sends each follower a heartbeat at least every 0.2 s, at most 20 per second.
+    """§5.2: an idle leader keeps sending heartbeats to each follower, without flooding it.
 
     It starts no election itself, and a follower that does not reply delays no heartbeat.
     """
+    pace = _Pace(MAX_SILENCE, MAX_IDLE_RATE, req.KEEPS_CONTACT, req.IDLE_RATE)
+    await _must_keep_pace(cluster, pace)
+
+
+@hardening(1)
+@enforces(2)
+async def test_steady_heartbeats(cluster: Cluster) -> None:
+    """An idle leader sends each follower a heartbeat at least every 0.2 s, and at most 20 per second."""
+    unmet = req.STEADY_HEARTBEATS
+    await _must_keep_pace(cluster, _Pace(MAX_HEARTBEAT_GAP, MAX_HEARTBEAT_RATE, unmet, unmet))
+
+
+async def _must_keep_pace(cluster: Cluster, pace: _Pace) -> None:
     harness = await start(cluster, 5)  # so that more votes arrive after the deciding one
     for reelection in cases(cluster, _REELECTIONS):
         for _ in range(2 * reelection):
@@ -245,23 +257,23 @@ async def test_leader_is_heard(cluster: Cluster) -> None:
         began, seconds = len(harness.received), 1 if reelection else 3
         since = cluster.now
         await asyncio.sleep(seconds)
-        harness.must_keep_contact(since)
+        harness.must_keep_contact(since, limit=pace.gap, unmet=pace.too_slow)
         for peer in harness.peers:
             count = sum(request.peer == peer for request in harness.requests(AppendEntries, began))
-            if count > seconds * MAX_IDLE_RATE + 1:
-                raise req.IDLE_RATE.broken(
+            if count > seconds * pace.rate + 1:
+                raise pace.too_fast.broken(
                     f"n1 was elected, and sent {peer} {count} messages in {seconds} s without commands; "
-                    f"expected at most {MAX_IDLE_RATE} per second",
+                    f"expected at most {pace.rate} per second",
                     involved=[peer],
                 )
         if election := harness.election(term, began):
             why = f"it was the leader of term {term} and every follower replied"
             raise term_rules.needless_election(harness, req.STABLE_LEADER, election, why)
     for silent in cases(cluster, {"n2 and n3 stop replying": ("n2", "n3")}):
-        await _keep_contact_despite(harness, silent)
+        await _keep_contact_despite(harness, silent, pace)
 
 
-async def _keep_contact_despite(harness: Harness, silent: tuple[str, ...]) -> None:
+async def _keep_contact_despite(harness: Harness, silent: tuple[str, ...], pace: _Pace) -> None:
     await harness.extend()
     follow = harness.follow()
     await harness.elect(follow)
@@ -269,7 +281,7 @@ async def _keep_contact_despite(harness: Harness, silent: tuple[str, ...]) -> No
     harness.responder = lambda request: None if request.peer in silent else follow(request)
     since = harness.cluster.now
     await asyncio.sleep(2 * REPLY_LIMIT)
-    harness.must_keep_contact(since)
+    harness.must_keep_contact(since, limit=pace.gap, unmet=pace.too_slow)
 
 
 @points(3)

@@ -8,7 +8,7 @@ from autograder.suites.raft.harness.group import start
 from autograder.testkit import Cluster, enforces, points, rules
 
 _SNAPSHOT_INTERVAL = 10  # commands between two snapshots
-_MAX_LOG_SIZE = 2_000  # limit in bytes on the log between two snapshots
+_MAX_LOG_SIZE = 5_000  # limit in bytes on the log between two snapshots
 
 
 @points(1)

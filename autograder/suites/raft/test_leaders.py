@@ -8,24 +8,18 @@ from autograder.suites.raft import requirements as req
 from autograder.suites.raft.explanations.rejected import early_election, leadership
 from autograder.suites.raft.harness.exchanges import exchanges
 from autograder.suites.raft.harness.group import REQUEST_TYPES, start
+from autograder.suites.raft.harness.timing import MAX_IDLE_RATE
 from autograder.testkit import Cluster, enforces, points
 
-_MAX_ELECTION_REQUESTS = 30  # limit on the requests before a group of three has its first leader
-_MAX_GROUP_IDLE_RATE = 60  # limit on the requests per second in an idle group of three
+_MAX_GROUP_IDLE_RATE = 2 * MAX_IDLE_RATE  # requests per second in an idle group of three
 
 
 @points(2)
 @enforces(1, 2)
 async def test_quiet_group(cluster: Cluster) -> None:
-    """§5.2: without faults, a group elects a leader within 5 s and keeps it, using few messages."""
+    """§5.2: without faults, a group elects a leader within 5 s and keeps it, and is then nearly idle."""
     group = await start(cluster, 3, lenient=True)
     leader = await group.leader()
-    requests = group.sent(0, *REQUEST_TYPES)
-    if requests > _MAX_ELECTION_REQUESTS:
-        raise req.ELECTION_COST.broken(
-            f"the group sent {requests} requests before it had a leader; expected at most "
-            f"{_MAX_ELECTION_REQUESTS}"
-        )
     term, began = (await group.look(leader)).term, cluster.now
     await asyncio.sleep(3.0)
     status = await group.look(leader)

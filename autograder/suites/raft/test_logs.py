@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from copy import deepcopy
 from functools import partial
 
-from autograder.base.wording import short
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.group import INVARIANTS
 from autograder.suites.raft.harness.one_server import Harness, start
 from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, agree
 from autograder.suites.raft.harness.timing import (
-    APPLY_LIMIT,
     COMMIT_LIMIT,
     MARGIN,
     MAX_ELECTION_TIMEOUT,
@@ -35,6 +31,7 @@ from autograder.suites.raft.scenarios import (
 )
 from autograder.suites.raft.scenarios.stale_replies import stale_replies
 from autograder.suites.raft.scenarios.starting_states import (
+    COMPACTED,
     DEPOSED,
     FRESH,
     IN_MEMORY,
@@ -45,11 +42,11 @@ from autograder.suites.raft.scenarios.starting_states import (
     nothing,
     scenarios,
 )
-from autograder.testkit import Cluster, cases, enforces, points, rules, variants
+from autograder.testkit import Cluster, cases, enforces, hardening, points, rules, variants
 from labs.node import RPCError, Unavailable
 
 _AT_ONCE = 0.0001  # seconds; shorter than any round trip
-_MAX_PROBES = 10  # limit on the requests to find the end of a log that is sixty entries behind
+_NO_ROOM = Unavailable("the disk is full")
 A, _B, _C, _D = (Entry(1, letter) for letter in "abcd")
 
 
@@ -71,7 +68,7 @@ async def test_follower_applies_in_order(cluster: Cluster) -> None:
     await harness.must_match()
     await harness.must_accept("n3", 4, after=(3, 1), commit=3)
     await harness.must_match()
-    await follower_rules.odd_commands(harness, nothing)
+    await follower_rules.applies_unchanged(harness, nothing)
 
 
 @points(2)
@@ -214,36 +211,76 @@ async def test_refused_candidate(cluster: Cluster) -> None:
         await harness.must_start_election_after(term, event)
 
 
-@points(2)
+@points(3)
 @enforces(3, 5)
 @enforces(section=INVARIANTS)
 @variants(
     scenario=scenarios(leader_rules.majority, {"in a group of 4": State(servers=4)})
     | scenarios(leader_rules.majority, {"in a group of 2": State(servers=2), **FRESH, **DEPOSED})
-    | scenarios(leader_rules.alone, {"in a group of 1": State(servers=1)})
 )
 async def test_majority_commits(cluster: Cluster, scenario: Scenario) -> None:
     """§5.3: a leader commits an entry as soon as a majority of all servers has it, and not before."""
     await scenario(cluster)
 
 
-@points(1)
-@enforces(2, 3, 5)
-async def test_commands_do_not_wait(cluster: Cluster) -> None:
-    """§5.3: a leader sends a command at once, and a silent follower does not delay the others.
+_ALONE = {
+    "on a fresh server": State(servers=1),
+    "after a restart": State((), Harness.restart, servers=1),
+}
 
-    The leader keeps contact with that follower, and sends at most 20 messages per second when idle.
-    """
+
+@hardening(2)
+@enforces(1, 3, 5)
+@variants(state=_ALONE)
+async def test_group_of_one(cluster: Cluster, state: State) -> None:
+    """The only server of a group elects itself, and applies each command once."""
+    await state.run(cluster, leader_rules.alone)
+
+
+async def _lead_without_n3(cluster: Cluster) -> Harness:
     harness = await start(cluster)
     follow = harness.follow()
     await harness.elect(lambda asked: None if asked.peer == "n3" else follow(asked))
     await asyncio.sleep(1.0)
+    return harness
+
+
+@points(1)
+@enforces(2, 3, 5)
+async def test_commands_do_not_wait(cluster: Cluster) -> None:
+    """§5.3: a command does not wait for a silent follower, or for a stream of commands to end.
+
+    The leader keeps contact with that follower, and sends only heartbeats once it is idle.
+    """
+    harness = await _lead_without_n3(cluster)
+    for last in range(1, 21):
+        await harness.submit(last)
+        await harness.must_apply(*range(1, last + 1))
+    await asyncio.sleep(MAX_HEARTBEAT_GAP)  # it may announce its new commit index
+    began, began_idle = cluster.now, len(harness.received)
+    await asyncio.sleep(2.0)
+    harness.must_keep_contact(began, "n3")
+    count = sum(request.peer == "n2" for request in harness.requests(AppendEntries, began_idle))
+    if count > 2 * MAX_IDLE_RATE + 1:
+        raise req.IDLE_RATE.broken(
+            f"n1 sent n2 {count} messages in 2 s without commands; "
+            f"expected at most {MAX_IDLE_RATE} per second",
+            involved=["n2"],
+        )
+    await time_limits.under_load(harness, time_limits.FAST)
+
+
+@hardening(1)
+@enforces(3)
+async def test_low_latency(cluster: Cluster) -> None:
+    """A leader sends a command at once, and applies it within 30 ms on a fast network."""
+    harness = await _lead_without_n3(cluster)
     began = cluster.now
     submitted: dict[int, float] = {}
-    for n in range(20):
+    for n in range(1, 21):
         submitted[n] = cluster.now
         await harness.submit(n)
-        await harness.must_apply(*range(n + 1))
+        await harness.must_apply(*range(1, n + 1))
     took = (cluster.now - began) / 20
     if took >= COMMIT_LIMIT:
         raise req.LATENCY.broken(
@@ -252,60 +289,28 @@ async def test_commands_do_not_wait(cluster: Cluster) -> None:
         )
     submitted.clear()
     began = cluster.now
-    for n in range(20, 40, 2):
+    for n in range(21, 41, 2):
         await harness.submit(n)
         await asyncio.sleep(_AT_ONCE)
         submitted[n + 1] = cluster.now
         await harness.submit(n + 1)
-        await harness.must_apply(*range(n + 2))
+        await harness.must_apply(*range(1, n + 2))
     took = (cluster.now - began) / 10 - _AT_ONCE
     if took >= COMMIT_LIMIT:
         raise req.LATENCY.broken(
             f"n1 took {1000 * took:.0f} ms on average to apply a command that was submitted 0.1 ms after "
             f"another; expected at most 30 ms{_first_sends(harness, submitted)}"
         )
-    await asyncio.sleep(COMMIT_LIMIT)  # it may announce its new commit index
-    began, began_idle = cluster.now, len(harness.received)
-    await asyncio.sleep(2.0)
-    harness.must_keep_contact(began, "n3")
-    received = [
-        request for request in harness.requests(AppendEntries, began_idle) if request.peer == "n2"
-    ]
-    if len(received) > 2 * MAX_IDLE_RATE + 1:
-        raise req.IDLE_RATE.broken(
-            f"n1 sent n2 {len(received)} messages in 2 s without commands; "
-            f"expected at most {MAX_IDLE_RATE} per second",
-            involved=["n2"],
-        )
-    await time_limits.under_load(harness, time_limits.FAST)
+    await time_limits.under_load(harness, time_limits.LOW_LATENCY)
 
 
-@points(1)
-@enforces(5)
+@hardening(1)
+@enforces(3, 5)
 async def test_batch_is_filled_again(cluster: Cluster) -> None:
-    """§5.3: a command is applied once, as it was submitted, even if the caller changes it afterwards.
-
-    The state machine may also call `submit` from `apply`.
-    """
+    """A state machine may submit the next command from `apply`, and each command is applied once."""
     harness = await start(cluster)
     await harness.elect()
-    command = [{"buy": ["12A"]}, {"buy": ["12B"]}]
-    await harness.submit(deepcopy(command))
-    await harness.until(
-        lambda: bool(harness.commands),
-        REPLY_LIMIT,
-        "n1 did not apply a submitted command",
-        unmet=req.COMMITS,
-    )
-    if harness.commands != [command]:
-        raise req.APPLIES_IN_ORDER.broken(
-            f"the service submitted {command} and then cleared its lists; n1 applied "
-            f"{', '.join(map(short, harness.commands))}; expected the command as it was submitted",
-            details={"action": "applied"},
-            rejected=harness.last_change,
-        )
-    for check in cases(cluster, leader_rules.FROM_APPLY):
-        await check(harness)
+    await leader_rules.submit_from_apply(harness)
 
 
 @points(1)
@@ -318,9 +323,9 @@ async def test_far_away_followers(cluster: Cluster) -> None:
     harness = await start(cluster)
     await harness.elect(harness.follow())
     with cluster.network.rule(rules.delay(0.09, 0.1)):
-        for n in range(3):
+        for n in range(1, 4):
             await harness.submit(n)
-            await harness.must_apply(*range(n + 1))
+            await harness.must_apply(*range(1, n + 1))
     await asyncio.sleep(MAX_HEARTBEAT_GAP)  # for the delayed messages
     await time_limits.distant_follower(harness)
     await time_limits.under_load(harness, time_limits.SLOW)
@@ -343,10 +348,7 @@ async def test_lost_messages_are_sent_again(cluster: Cluster, scenario: Scenario
     await scenario(cluster)
 
 
-@points(1)
-@enforces(4, 6)
-async def test_follower_without_room(cluster: Cluster) -> None:
-    """§5.3: a leader resends entries to a follower whose disk was full, even without a new command."""
+async def _entries_without_room(cluster: Cluster) -> None:
     harness = await start(cluster)
     follow, full = harness.follow(), False
     n3 = harness.followers["n3"]
@@ -355,7 +357,7 @@ async def test_follower_without_room(cluster: Cluster) -> None:
         body = request.body
         new = isinstance(body, AppendEntries) and body.prev_log_index <= n3.last[0] < body.last[0]
         if full and new and request.peer == "n3":
-            return Unavailable("the disk is full")
+            return _NO_ROOM
         return follow(request)
 
     await harness.elect(answer)
@@ -374,7 +376,34 @@ async def test_follower_without_room(cluster: Cluster) -> None:
     await time_limits.under_load(harness, time_limits.FULL)
 
 
-@points(2)
+async def _votes_without_room(cluster: Cluster) -> None:
+    harness = await start(cluster, 5)
+    await vote_rules.wins_with_two_of_four(harness, _NO_ROOM)
+    await role_changes.keeps_vote(harness, role_changes.ERRORS)
+
+
+@hardening(1)
+@enforces(1, 2, 4, 6)
+@enforces(section=INVARIANTS)
+@variants(
+    scenario={
+        "errors instead of acknowledgments": _entries_without_room,
+        "errors instead of votes": _votes_without_room,
+        "an error instead of a majority": partial(
+            State().run, check=partial(leader_rules.majority, error=_NO_ROOM)
+        ),
+        "errors instead of a snapshot": partial(
+            COMPACTED["after a compaction"].run,
+            check=partial(leader_rules.unanswered_snapshot, error=_NO_ROOM),
+        ),
+    }
+)
+async def test_follower_without_room(cluster: Cluster, scenario: Scenario) -> None:
+    """An error reply is neither a vote nor an acknowledgment, and the leader keeps resending."""
+    await scenario(cluster)
+
+
+@points(3)
 @enforces(5)
 @enforces(section=INVARIANTS)
 @variants(state=IN_MEMORY)
@@ -472,35 +501,7 @@ async def test_answers_of_an_old_term(cluster: Cluster, scenario: Scenario) -> N
 
 
 async def _sixty_entries_behind(cluster: Cluster) -> None:
-    harness = await start(cluster)
-    await harness.extend(*range(60), commit=60)
-    began, n3 = len(harness.received), Peer()
-    await harness.elect(harness.follow(n3=n3))
-    await harness.next(
-        AppendEntries,
-        APPLY_LIMIT,
-        lambda body: body.prev_log_index == 0,
-        since=began,
-        what="n3's log is empty, and its rejections have next_index=1, but n1 did not send entry 1",
-        unmet=req.REPAIRS,
-        involved=["n3"],
-    )
-    bodies = (request.body for request in harness.received[began:] if request.peer == "n3")
-    previous = [body.prev_log_index for body in bodies if isinstance(body, AppendEntries)]
-    attempts = [*previous, 0].index(0) + 1
-    if attempts > _MAX_PROBES:
-        raise req.REPAIR_COST.broken(
-            f"n3's log is empty, and n1 sent it {attempts} AppendEntries requests to reach entry 1; "
-            f"expected at most {_MAX_PROBES}",
-            involved=["n3"],
-        )
-    await harness.until(
-        lambda: n3.entries[:60] == harness.log.entries,
-        APPLY_LIMIT,
-        lambda: f"n3 has {len(n3.entries)} entries; expected it to receive n1's first sixty",
-        unmet=req.REPAIRS,
-        involved=["n3"],
-    )
+    await leader_rules.empty_follower(await start(cluster))
 
 
 @points(1)
@@ -510,7 +511,7 @@ async def _sixty_entries_behind(cluster: Cluster) -> None:
     | scenarios(leader_rules.repair, FRESH | DEPOSED)
 )
 async def test_log_that_lags_is_found_quickly(cluster: Cluster, scenario: Scenario) -> None:
-    """§5.3: a leader quickly finds where a follower's log matches its own, and sends the rest."""
+    """§5.3: a leader finds where a follower's log matches its own within seconds, and sends the rest."""
     await scenario(cluster)
 
 

@@ -11,7 +11,6 @@ from autograder.suites.raft import requirements as req
 from autograder.suites.raft.checks.restores import (
     must_have_restored,
     must_have_taken_a_snapshot,
-    restored_indexes,
 )
 from autograder.suites.raft.harness.fakes import Peer
 from autograder.suites.raft.harness.group import INVARIANTS
@@ -35,11 +34,12 @@ from autograder.suites.raft.scenarios.stale_replies import stale_replies
 from autograder.suites.raft.scenarios.starting_states import COMPACTED, Check, Scenario
 from autograder.suites.raft.scenarios.term_rules import SNAPSHOT_REQUESTS
 from autograder.suites.raft.scenarios.vote_rules import must_grant
-from autograder.testkit import Cluster, cases, enforces, points, variants
+from autograder.testkit import Cluster, cases, enforces, hardening, points, variants
 from labs.node import RPCError
 
 _EVERY = 10  # commands between two snapshots
-_MAX_LOG_SIZE = 2_000  # limit in bytes on a log that was just compacted, with commands of ten bytes
+_MAX_LOG_SIZE = 5_000  # limit in bytes on a log that was just compacted
+_APPLY_TIME = 0.02  # seconds per command, for a server that applies one command at each tick
 
 
 def entries(first: int, last: int, term: int = 1) -> tuple[Entry, ...]:
@@ -61,14 +61,17 @@ async def test_log_stays_small(cluster: Cluster) -> None:
     for n in range(0, number, interval):  # the next leader overwrites those entries
         new = [Entry(2, f"{n:010}")] * interval
         await harness.must_accept("n2", 2, *new, after=(n, min(n, 2)), commit=n + interval)
-    await harness.settle()
-    event = f"n1 has applied {len(harness.commands)} of {number} entries, with a snapshot every {interval}"
+    async with harness.with_heartbeats():
+        await harness.until(
+            lambda: number in harness.applied_at,
+            number * _APPLY_TIME,
+            lambda: f"n1 applied only {len(harness.commands)} of {number} committed entries",
+            unmet=req.APPLIES,
+        )
+        await asyncio.sleep(REPLY_LIMIT)  # it may finish compacting in a task
+    event = f"n1 has applied {number} entries, with a snapshot every {interval}"
     size = await cluster.ask(harness.server, "log_size", type=int)
     if size >= _MAX_LOG_SIZE:
-        req.APPLIES.check(
-            len(harness.commands) == number,
-            f"n1 has applied {len(harness.commands)} of {number} committed entries",
-        )
         raise req.COMPACTS.broken(f"{event}; log_size is {size}; expected under {_MAX_LOG_SIZE}")
     kept = await cluster.ask(harness.server, "remembered", type=int)
     if kept >= 2 * interval:
@@ -101,11 +104,11 @@ async def _must_count_bytes(harness: Harness, least: int, log: str) -> None:
 async def _compact_as_the_leader(harness: Harness, number: int) -> None:
     """Check that a leader drops its entries even though one follower has not received them."""
     await harness.elect(lambda request: agree(request) if request.peer == "n2" else None)
-    places = await asyncio.gather(*(harness.must_submit(f"{n:010}") for n in range(number)))
+    places = await asyncio.gather(*(harness.must_submit(f"{n:050}") for n in range(number)))
     last = max(places)[0]
     await harness.until(
         lambda: last in harness.applied_at,
-        APPLY_LIMIT,
+        APPLY_LIMIT + number * _APPLY_TIME,
         f"n1 did not apply entry {last}",
         unmet=req.COMMITS,
         details={"index": last},
@@ -141,11 +144,9 @@ async def test_restart_from_a_snapshot(cluster: Cluster) -> None:
         )
     await harness.must_accept("n2", 1, *entries(26, 26), after=(25, 1), commit=26)
     await harness.must_apply(*range(24, 27))
-    await cluster.ask(harness.server, "compact", 26, "")
+    await cluster.ask(harness.server, "compact", 26, json.dumps([*range(1, 27)]))
     await harness.restart()
-    await must_have_restored(
-        harness, 26, "n1 compacted up to entry 26 with an empty string and lost power"
-    )
+    await must_have_restored(harness, 26, "n1 compacted up to entry 26, its last, and lost power")
     harness.compacted = 26
     await _overwrite_after_a_snapshot(harness)
     await _must_free_the_disk(harness)
@@ -166,11 +167,11 @@ async def _must_free_the_disk(harness: Harness) -> None:
     await harness.must_apply("x", large, "y")
     index, before = harness.log.last[0] - 1, harness.server.disk.size
     for end in (index, index + 1):  # twice, because a design may keep its previous file
-        await harness.cluster.ask(harness.server, "compact", end, "")
+        await harness.cluster.ask(harness.server, "compact", end, "[]")
     await harness.settle()
     if (size := harness.server.disk.size) > before - 15_000:
         raise req.COMPACTS.broken(
-            f"n1's disk held {before} bytes, and after an empty snapshot replaced a command of "
+            f"n1's disk held {before} bytes, and after a small snapshot replaced a command of "
             f"{len(large)} characters, it holds {size}; expected that command to be gone"
         )
 
@@ -254,7 +255,7 @@ _IN_ONE_STATE: dict[str, Check] = {
 }
 
 
-@points(1)
+@points(2)
 @enforces(2, 4, 5, 7)
 @enforces(section=INVARIANTS)
 @variants(
@@ -355,7 +356,7 @@ async def test_follower_installs(cluster: Cluster) -> None:
 @points(1)
 @enforces(2, 5, 7)
 async def test_no_way_back(cluster: Cluster) -> None:
-    """§7: a snapshot that covers only applied entries changes nothing but a server's term and timer."""
+    """§7: a snapshot that covers only applied entries never takes the state machine back."""
     harness = await start(cluster)
     await harness.must_accept("n2", 1, *entries(1, 5), after=(0, 0), commit=5)
     await harness.must_apply(1, 2, 3, 4, 5)
@@ -363,15 +364,8 @@ async def test_no_way_back(cluster: Cluster) -> None:
     await harness.must_accept("n2", 1, after=(1, 1), commit=6)
     for index in (3, 5):
         await _install(harness, index, 1)
-    if restored := restored_indexes(harness):
-        raise req.NO_NEEDLESS_RESTORE.broken(
-            f"n1 had applied five entries, and restored a snapshot up to entry {restored[0]}; "
-            "expected it to ignore the snapshot",
-            details={"action": "restored"},
-            rejected=harness.last_restore,
-        )
     await harness.must_accept("n2", 1, *entries(6, 6), after=(5, 1), commit=6)
-    await harness.must_apply(1, 2, 3, 4, 5, 6)
+    await harness.must_hold([1, 2, 3, 4, 5, 6])
     term = await harness.elect()
     await _install(harness, 3, 1)
     status = await harness.status()
@@ -555,7 +549,7 @@ async def _failed_snapshots(cluster: Cluster) -> None:
     await full_disk.requests_on_a_full_disk(harness, full_disk.SNAPSHOT_WRITES)
 
 
-@points(1)
+@hardening(1)
 @enforces(6, 7)
 @variants(
     scenario={
@@ -564,7 +558,40 @@ async def _failed_snapshots(cluster: Cluster) -> None:
     }
 )
 async def test_full_disk_at_a_snapshot(cluster: Cluster, scenario: Scenario) -> None:
-    """§7: a server with a full disk applies each command once, and acknowledges no unsaved snapshot."""
+    """A server with a full disk applies each command once, and acknowledges no unsaved snapshot."""
+    await scenario(cluster)
+
+
+async def _odd_commands_of_a_follower(cluster: Cluster) -> None:
+    harness = await start(cluster)
+    await follower_rules.applies_unchanged(harness, Harness.restart, follower_rules.ODD_COMMANDS)
+
+
+async def _odd_commands_of_a_leader(cluster: Cluster) -> None:
+    await time_limits.under_load(await start(cluster), time_limits.FAST, time_limits.ODD_LOADS)
+
+
+async def _empty_snapshot(cluster: Cluster) -> None:
+    harness = await start(cluster)
+    await harness.must_accept("n2", 1, *entries(1, 3), after=(0, 0), commit=3)
+    await harness.must_apply(1, 2, 3)
+    await cluster.ask(harness.server, "compact", 3, "")
+    await harness.restart()
+    event = "n1 compacted up to entry 3 with an empty string and lost power"
+    await must_have_restored(harness, 3, event)
+
+
+@hardening(1)
+@enforces(3, 5, 7)
+@variants(
+    scenario={
+        "as the leader": _odd_commands_of_a_leader,
+        "as a follower": _odd_commands_of_a_follower,
+        "an empty snapshot": _empty_snapshot,
+    }
+)
+async def test_unusual_values(cluster: Cluster, scenario: Scenario) -> None:
+    """An empty or very large command is applied like any other, and an empty snapshot is restored."""
     await scenario(cluster)
 
 

@@ -11,6 +11,7 @@ ABOUT = (
 )
 
 NO_CLIENTS = "the test itself is the client; see the replicated lab"
+HARDENING = "only the optional hardening step checks this"
 FULL_DISK = "a trace does not record a full disk"
 
 GUARANTEES = {
@@ -23,7 +24,7 @@ GUARANTEES = {
         "client": no(NO_CLIENTS),
         "server": shown("test_vote_survives", "test_disk_before_answer"),
         "power": shown("test_vote_survives", "test_candidate_votes_for_itself", unseen=AS_A_KILL),
-        "disk": shown("test_full_disk", unseen=FULL_DISK),
+        "disk": shown("test_full_disk", but=HARDENING, unseen=FULL_DISK),
         "clock": no(NO_CALENDAR),
     },
     "committed entries survive, and all servers apply the same entries": {
@@ -48,7 +49,7 @@ GUARANTEES = {
         "disk": shown(
             "test_full_disk",
             "test_full_disk_at_a_snapshot",
-            but="no test corrupts a file",
+            but=f"{HARDENING}; no test corrupts a file",
             unseen=FULL_DISK,
         ),
         "clock": no(NO_CALENDAR),

@@ -213,7 +213,7 @@ SAFE_VARIATIONS = {
         ],
     ),
     "a request carries at most one entry": (
-        "test_cost_of_commands",
+        "test_few_rejections",
         [(ENTRIES, ENTRIES.replace("(previous)", "(previous)[:1]"))],
     ),
     "a follower with a full disk gets only heartbeats for a while": (
@@ -271,7 +271,7 @@ def test_a_safe_variation_passes(name: str, tmp_path: Path) -> None:
     test, changes = SAFE_VARIATIONS[name]
     edits = [Edit("raft/raft.py", old, new) for old, new in changes]
     root = apply(Mutant("raft", name, Recipe(name, [], edits)), SOLUTIONS, tmp_path / "root")
-    outcome = run_on(root, suite_of("raft")[test], host="inline")
+    outcome = run_on(root, suite_of("raft", optional=True)[test], host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
@@ -298,14 +298,14 @@ def test_a_role_change_that_keeps_the_vote_passes(mutant: Mutant, tmp_path: Path
     correct = replace(mutant, recipe=replace(mutant.recipe, edits=mutant.recipe.edits[:-1]))
     root = apply(correct, SOLUTIONS, tmp_path / "root")
     for test in mutant.recipe.caught_by:
-        outcome = run_on(root, suite_of("raft")[test], host="inline")
+        outcome = run_on(root, suite_of("raft", optional=True)[test], host="inline")
         assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
 @pytest.mark.parametrize("test", ["test_leader_hears_of_a_later_term", "test_terms_with_entries"])
 def test_a_reply_with_the_old_term_is_reported_as_such(test: str, tmp_path: Path) -> None:
     root = apply(read(HERE / "raft/replies_with_the_old_term.toml"), SOLUTIONS, tmp_path / "root")
-    outcome = run_on(root, suite_of("raft")[test], host="inline")
+    outcome = run_on(root, suite_of("raft", optional=True)[test], host="inline")
     assert "in the reply, because a server adopts a later term" in outcome.seen
 
 
@@ -314,7 +314,7 @@ def test_a_reply_with_the_old_term_fails_no_test_that_it_does_not_affect(
     test: str, tmp_path: Path
 ) -> None:
     root = apply(read(HERE / "raft/replies_with_the_old_term.toml"), SOLUTIONS, tmp_path / "root")
-    outcome = run_on(root, suite_of("raft")[test], host="inline")
+    outcome = run_on(root, suite_of("raft", optional=True)[test], host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 

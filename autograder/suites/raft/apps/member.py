@@ -45,7 +45,6 @@ class Member(Node):
     async def submit(self, command: Any) -> tuple[int, int] | None:
         """Submit a command, and return its index and term, or None if Raft is not the leader."""
         place = self.raft.submit(command)
-        clear(command)  # a caller may reuse its list, so Raft must have copied it
         if place is None:
             return None
         if not isinstance(place, Place):
@@ -97,11 +96,3 @@ def may_hold_entries(value: object) -> bool:
         return True
     package = type(value).__module__.partition(".")[0]
     return package not in LIBRARIES and not isinstance(value, Node | type)
-
-
-def clear(value: Any) -> None:
-    """Empty a list or a dict recursively."""
-    if isinstance(value, list | dict):
-        for item in value.values() if isinstance(value, dict) else value:
-            clear(item)
-        value.clear()

@@ -77,6 +77,7 @@ class Figure3:
         self._term = 0  # the latest term that had a leader
         self._cluster = cluster
         self._lenient = lenient
+        self._has_uncounted = False  # whether an acknowledgment was left out for its old term
         self._leaders: dict[int, str] = {}  # by term
         self._entries: dict[Place, Any] = {}  # the command at each place
         self._previous: dict[Place, Place] = {}  # the previous entry of each entry
@@ -148,6 +149,8 @@ class Figure3:
         counts = reply.term <= request.term if self._lenient else reply.term == request.term
         if accepted(reply) and counts and not isinstance(request, RequestVote):
             self._record_holder(server, request.last)
+        elif accepted(reply) and reply.term < request.term:
+            self._has_uncounted = True
 
     def _check_leader(self, server: str, term: int) -> None:
         first = self._leaders.setdefault(term, server)
@@ -283,6 +286,8 @@ class Figure3:
             others = ", ".join(sorted(holders - {server}))
             known = f"only {others}" if others else "no other server"
             unmet = req.TRUE_PLACE if self._has_wrong_term(index, term) else req.COMMITS_BY_MAJORITY
+            if self._has_uncounted:  # a majority may have the entry after all
+                unmet = req.ADOPTS_TERM
             raise unmet.broken(
                 f"§5.3: {server} applied entry {index} of term {term} when, in a group of "
                 f"{len(self.machines)}, {known} had confirmed that entry; "

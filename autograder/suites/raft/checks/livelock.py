@@ -12,7 +12,7 @@ from autograder.suites.raft.harness.exchanges import Exchange
 from autograder.suites.raft.harness.wire import Appended, AppendEntries, RequestVote
 from autograder.testkit import Event
 
-# This is about 20 times the rate that rule 2 allows.
+# This is eight times the rate that rule 2 allows.
 _REPEATS, _PERIOD = 60, 150_000  # round trips, and microseconds
 _REJECTIONS = 55  # fewer, because the rejection explains a cycle that has both kinds of reply
 _ELECTIONS = 100  # in a second; a timeout that outlasts the scripted heartbeats allows under 20

@@ -17,8 +17,9 @@ def restored_indexes(harness: Harness) -> list[int]:
 
 
 async def must_have_restored(harness: Harness, index: int, event: str) -> None:
-    """Check that the server has restored one snapshot, which ends at `index` in term 1."""
-    if (restored := restored_indexes(harness)) == [index]:
+    """Check that the server has restored only the snapshot that ends at `index` in term 1."""
+    restored = restored_indexes(harness)
+    if set(restored) == {index}:
         return
     unmet, moment = req.RESTORES_AT_START, harness.cluster.engine.now
     restore = harness.last_restore
@@ -34,7 +35,7 @@ async def must_have_restored(harness: Harness, index: int, event: str) -> None:
         f"called `restore` with the indexes {restored}" if restored else "did not call `restore`"
     )
     raise unmet.broken(
-        f"{event}; at its restart, it {calls}; expected one call with the index {index}",
+        f"{event}; at its restart, it {calls}; expected a call with the index {index}",
         details={"index": index, "action": "restored"},
         moment=moment,
         rejected=[restore, harness.last_start],

@@ -5,11 +5,15 @@ They must not hide an unrelated failure, so each one explains only the symptoms 
 
 from __future__ import annotations
 
-from autograder.cluster.runner.violation import mistake_then_symptom, record_of
+from autograder.cluster.runner.violation import (
+    cited_requirement,
+    explained,
+    mistake_then_symptom,
+    record_of,
+)
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness.exchanges import exchanges
 from autograder.suites.raft.harness.wire import has_old_term
-from autograder.suites.support.explanations.causes import cites
 from autograder.testkit import Cluster, Violation
 
 # The failures that a server can cause by staying in its old term. None of them is about safety.
@@ -22,28 +26,26 @@ _OLD_TERM_EFFECTS = (
 )
 
 
-def find_cause(cluster: Cluster, symptom: Exception, *, lenient: bool) -> Violation | None:
-    """Explain a failure by an applied no-op or a reply with an old term, for `Trace.diagnoses`.
-
-    `lenient` is whether the checker has counted acknowledgments with an old term; see `Figure3`.
-    """
+def find_cause(cluster: Cluster, symptom: Exception) -> Violation | None:
+    """Explain a failure by an applied no-op or a reply with an old term, for `Trace.diagnoses`."""
     if (record := record_of(symptom)) is None:
         return None
-    if record.details.get("action") == "applied" and (cause := _applied_no_op(cluster)):
+    if record.details.get("action") == "applied" and (cause := _applied_no_op(cluster, symptom)):
         return cause
-    is_uncounted = not lenient and cites(symptom, req.COMMITS_BY_MAJORITY)
-    if is_uncounted or cites(symptom, *_OLD_TERM_EFFECTS):
+    if cited_requirement(symptom) in _OLD_TERM_EFFECTS:
         return _reply_with_old_term(cluster, symptom)
     return None
 
 
-def _applied_no_op(cluster: Cluster) -> Violation | None:
+def _applied_no_op(cluster: Cluster, symptom: Exception) -> Violation | None:
     """Find a server that passed a no-op entry to its state machine, instead of skipping it."""
     for event in cluster.trace.events:
         match event.notification:
             case ["applied", index, _term, None]:  # None is the command of a no-op
-                return req.SKIPS_NO_OPS.broken(
-                    f"{event.node} called `apply` with the command None for entry {index}",
+                mistake = f"{event.node} called `apply` with the command None for entry {index}"
+                return explained(
+                    symptom,
+                    mistake_then_symptom(mistake, symptom),
                     at_fault=event.node,
                     details={"index": index, "action": "applied"},
                     rejected=event,
@@ -60,7 +62,8 @@ def _reply_with_old_term(cluster: Cluster, symptom: Exception) -> Violation | No
                 f"{each.request.term} in the reply, because a server adopts a later term before it "
                 "handles the request"
             )
-            return req.ADOPTS_TERM.broken(
+            return explained(
+                symptom,
                 mistake_then_symptom(mistake, symptom),
                 at_fault=each.dest,
                 details={"action": "old_term_reply"},

@@ -12,7 +12,12 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from autograder.base.wording import counted, short
-from autograder.cluster.runner.violation import cited_requirement, record_of, with_rejected
+from autograder.cluster.runner.violation import (
+    cited_requirement,
+    explained,
+    record_of,
+    with_rejected,
+)
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.explanations.rejected import (
     deciding_acknowledgment,
@@ -89,7 +94,7 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
     if unmet in req.ABOUT_THE_VOTE and (
         odd := [e for e in votes if e.reply and e.reply.term != term]
     ):
-        return _vote_in_another_term(odd[0], votes[-1])
+        return _vote_in_another_term(symptom, odd[0], votes[-1])
     lines, moment = "", None
     if unmet in (req.SAVES_TERM, req.SAVES_VOTE, req.ONE_VOTE_DESPITE_FAULTS):
         first = max(votes or answered, key=lambda each: each.reply.term if each.reply else 0)
@@ -104,7 +109,7 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
     elif unmet == req.LEADS_BY_MAJORITY and "led" in record.details:
         lines = _votes_received(record, sent, answered)
         moment = next((e.sent for e in leadership(sent, "n1", int(record.details["led"]))), None)
-    elif unmet in (*_REPLICATION, req.IDLE_RATE, req.WINS):
+    elif unmet in (*_REPLICATION, req.IDLE_RATE, req.STEADY_HEARTBEATS, req.WINS):
         lines, moment = _last_requests(cluster, record, sent)
     elif unmet in req.ABOUT_THE_LOG:
         lines, moment = _log_history(cluster, record, every)
@@ -138,7 +143,8 @@ def _unapplied_command(
         }
         for index, command in commands.items():
             if command is not None and index <= request.leader_commit:
-                return req.APPLIES.broken(
+                return explained(
+                    symptom,
                     f"{symptom}\nn1 sent leaderCommit={request.leader_commit} at "
                     f"{each.sent / 1e6:.3f} s, but never applied entry {index}, which has the "
                     f"command {short(command)}.",
@@ -175,13 +181,17 @@ def _elections(calls: Sequence[Exchange]) -> list[Exchange]:
     return [each for each in calls if isinstance(each.request, RequestVote)]
 
 
-def _vote_in_another_term(vote: Exchange, last: Exchange) -> Violation:
+def _vote_in_another_term(symptom: Violation, vote: Exchange, last: Exchange) -> Violation:
     if vote.reply and vote.reply.term > vote.request.term:
-        unmet, rest = req.REJECTS_OLD_TERM, "a rejection"
+        expected = "a rejection"
     else:
-        unmet = req.ONE_VOTE
-        rest = f"it to adopt that term first. It later voted for {last.src} in that term too"
-    return unmet.broken(f"n1 {vote}; expected {rest}", at_fault="n1", rejected=vote.reply_message)
+        expected = "it to adopt that term first"
+    return explained(
+        symptom,
+        f"n1 {vote}; expected {expected}. It voted for {last.src} in that term too",
+        at_fault="n1",
+        rejected=vote.reply_message,
+    )
 
 
 def _votes_received(record: Failure, sent: list[Exchange], answered: list[Exchange]) -> str:

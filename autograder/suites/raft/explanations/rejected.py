@@ -32,7 +32,7 @@ def implied_events(cluster: Cluster, unmet: Requirement | None, record: Failure)
     to_involved = [each for each in sent if each.dest in record.involved]
     if unmet in (req.REPAIRS, req.REPAIR_COST, req.SENDS_SNAPSHOT):
         return _last_rejection(to_involved or sent) or _last_request(to_involved)
-    if unmet in (req.SENDS_COMMIT_INDEX, req.IDLE_RATE):
+    if unmet in (req.SENDS_COMMIT_INDEX, req.IDLE_RATE, req.STEADY_HEARTBEATS):
         return _last_request(to_involved or sent)
     return None
 

@@ -65,7 +65,7 @@ class Group:
         self.cluster = cluster
         self.servers: list[Member] = []
         self.invariants = self._checker(cluster, ids, lenient=lenient)
-        cluster.trace.diagnoses.append(partial(find_cause, cluster, lenient=lenient))
+        cluster.trace.diagnoses.append(partial(find_cause, cluster))
         self.unreachable: set[Member] = set()  # the servers that the test does not wait for
         self._random_faults = ExitStack()
 

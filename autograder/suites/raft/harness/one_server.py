@@ -12,7 +12,6 @@ from contextlib import (
     nullcontext,
     suppress,
 )
-from copy import deepcopy
 from functools import partial
 from itertools import count
 from typing import Any, NamedTuple
@@ -130,6 +129,11 @@ class Harness(ScriptedPeers):
     ) -> Vote:
         """Require the server to reject a candidate, by default with a longer log, because it has voted."""
         vote = await self.vote(peer, term, last or (self.log.last[0] + 9, term))
+        if vote.vote_granted and vote.term > term:  # the candidate will step down, and not count it
+            raise req.REJECTS_OLD_TERM.broken(
+                f"n1 replied {vote} to RequestVote of term {term}; expected a rejection",
+                rejected=self.sending(vote),
+            )
         if vote.vote_granted:
             votes = (e for e in exchanges(self.cluster, dest="n1") if e.reply == Vote(term, True))
             raise unmet.broken(
@@ -321,7 +325,7 @@ class Harness(ScriptedPeers):
     async def submit(self, command: Any) -> tuple[int, int] | None:
         """Submit a command, and return its index and term, or None if the server is not the leader."""
         result: tuple[int, int] | None = await self.cluster.ask(
-            self.server, "submit", deepcopy(command), type=tuple[int, int] | None
+            self.server, "submit", command, type=tuple[int, int] | None
         )
         return result
 
@@ -365,7 +369,9 @@ class Harness(ScriptedPeers):
         found, due = (", ".join(map(short, c[same : same + 3])) for c in (result, wanted))
         shared = f" after the correct commands {short(result[:same])}" if same else ""
         unmet, unrestored = req.APPLIES if self._leader else req.COMMITS, ""
-        if found:
+        if None in result:
+            unmet = req.SKIPS_NO_OPS
+        elif found:
             unmet = req.APPLIES_IN_ORDER if all(c in wanted for c in result) else req.SAME_COMMANDS
         if self.log.installed and all(report[0] != "restored" for report in self._reports):
             unmet = req.RESTORES if found else req.APPLIES

@@ -24,7 +24,7 @@ from autograder.suites.raft.harness.timing import (
     HEARTBEAT_INTERVAL,
     MARGIN,
     MAX_ELECTION_TIMEOUT,
-    MAX_HEARTBEAT_GAP,
+    MAX_SILENCE,
     REACTION_TIME,
     REPLY_LIMIT,
     SLOW_REPLY,
@@ -124,7 +124,7 @@ class ScriptedPeers:
         self._voters: dict[int, set[str]] = {}  # the peers that voted for the server, by term
         self._clients = {peer: Client(cluster, peer) for peer in self.peers}
         self.invariants = ScriptedFigure3(cluster, "n1", self.peers)
-        cluster.trace.diagnoses.append(partial(find_cause, cluster, lenient=True))
+        cluster.trace.diagnoses.append(partial(find_cause, cluster))
         for peer in self.peers:
             cluster.attach(peer, self._on_message)
             cluster.trace.names[peer] = "scripted peer"
@@ -345,16 +345,22 @@ class ScriptedPeers:
         times = [began, *(each.now for each in led if each.peer == peer), self.cluster.now]
         return max((later - earlier, earlier) for earlier, later in pairwise(times))
 
-    def must_keep_contact(self, began: float, *peers: str) -> None:
+    def must_keep_contact(
+        self,
+        began: float,
+        *peers: str,
+        limit: float = MAX_SILENCE,
+        unmet: Requirement = req.KEEPS_CONTACT,
+    ) -> None:
         """Check that the leader has sent these peers, or all, a message often enough since a time."""
         for peer in peers or self.peers:
             longest, start = self._longest_gap(peer, began)
-            if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
+            if longest >= limit + REACTION_TIME:
                 calls = exchanges(self.cluster, "n1", peer)
                 last = [each for each in calls if each.sent <= start * 1e6][-1:]
-                raise req.KEEPS_CONTACT.broken(
+                raise unmet.broken(
                     f"n1 was elected, and then sent {peer} no heartbeat for {longest:.3f} s; expected a "
-                    f"message every {MAX_HEARTBEAT_GAP:g} s"
+                    f"message every {limit:g} s"
                     + "".join(f"\nBefore that pause, {peer} {each}." for each in last),
                     involved=[peer],
                     moment=next((each.returned or each.sent for each in last), None),

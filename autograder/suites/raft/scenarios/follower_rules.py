@@ -21,8 +21,10 @@ from autograder.suites.raft.scenarios.starting_states import Step
 from autograder.testkit import cases
 from labs.node import RPCError
 
-# Commands that a careless server confuses with each other or with a no-op, or does not store faithfully.
-ODD_COMMANDS: tuple[Any, ...] = "same", "same", 0, "", False, [], {}, {"1": [None, 'é"\n']}
+# Commands of several types, two of which are equal.
+COMMANDS: tuple[Any, ...] = "same", "same", 7, ["get", "x"], {"put": ["x", None]}
+# Commands that a careless server confuses with a no-op, or does not store faithfully.
+ODD_COMMANDS: tuple[Any, ...] = 0, "", False, [], {}, {"1": [None, 'é"\n']}
 
 
 async def _must_reject(harness: Harness, term: int, after: tuple[int, int]) -> int:
@@ -171,17 +173,19 @@ async def commit_index(harness: Harness, interlude: Step) -> None:
     latest = harness.next_term()  # this leader has not yet learned what is committed
     await harness.must_accept("n2", latest, after=(base + 3, term), commit=base)
     await harness.must_accept("n2", latest, after=(base + 1, term), commit=base + 4)
-    entries = Entry(latest, ""), Entry(latest, "y")
+    entries = Entry(latest, "x"), Entry(latest, "y")
     await harness.must_accept("n2", latest, *entries, after=(base + 3, term), commit=base + 4)
     await harness.must_match()
 
 
-async def odd_commands(harness: Harness, interlude: Step) -> None:
-    """Check that equal, empty and nested commands are applied as they are.
+async def applies_unchanged(
+    harness: Harness, interlude: Step, commands: tuple[Any, ...] = COMMANDS
+) -> None:
+    """Check that each of the commands is applied as it is.
 
     None of them is a no-op, because a design whose leaders append no no-ops never has to skip one.
     """
-    await harness.extend(*ODD_COMMANDS, commit=1)
+    await harness.extend(*commands, commit=1)
     await interlude(harness)
     await harness.extend()
     await harness.must_match()
@@ -204,16 +208,9 @@ async def snapshot_boundaries(harness: Harness, interlude: Step) -> None:
         base = harness.log.last[0]
         old = await harness.extend("a", "b", "c", commit=1)
         await harness.must_match()
-        since, term = len(harness.reports()), harness.next_term()
+        term = harness.next_term()
         await harness.install(term, (base + offset, term - 1 if conflicts else old))
         await harness.must_match()
-        if offset <= 1 and harness.reports()[since:]:
-            raise req.NO_NEEDLESS_RESTORE.broken(
-                f"n1 had applied entry {base + 1}, and restored a snapshot up to that entry; expected "
-                "it to ignore the snapshot",
-                details={"index": base + 1, "action": "restored"},
-                rejected=harness.last_restore,
-            )
         await harness.must_have_last_entry()
     await interlude(harness)
     await harness.extend("d", commit=1)

@@ -49,7 +49,7 @@ def _entries(after: tuple[int, int], term: int) -> AppendEntries:
     )
 
 
-# The requests that a server must write in step 3 and 4 of the lab.
+# The requests that make a server write.
 LOG_WRITES: Requests = {
     "RequestVote": ELECTION_REQUESTS["RequestVote"],
     "AppendEntries": lambda log, term: _entries(log.last, term),
@@ -337,7 +337,7 @@ async def _compact(harness: Harness) -> None:
     await must_converge(harness, harness.follow(n3=Peer()), harness.command())
 
 
-# The events other than requests that make a server write in step 3 and 4 of the lab.
+# The events other than requests that make a server write.
 LEADER_WRITES: Mapping[str, Step] = {
     "the disk is full during submit": _submit,
     "the disk is full as n1 wins an election": _win,

@@ -23,6 +23,7 @@ from autograder.suites.raft.harness.timing import (
     MAX_IDLE_RATE,
     REACTION_TIME,
     REPLY_LIMIT,
+    SLOW_REPLY,
 )
 from autograder.suites.raft.harness.wire import (
     AppendEntries,
@@ -34,7 +35,7 @@ from autograder.suites.raft.harness.wire import (
 )
 from autograder.suites.raft.scenarios.starting_states import Step
 from autograder.testkit import Message, Requirement, Violation, cases
-from labs.node import RPCError, Unavailable
+from labs.node import RPCError
 
 
 async def _submit(
@@ -102,6 +103,12 @@ async def must_converge(harness: Harness, follow: Responder, command: str) -> No
     await harness.wait(
         lambda: not lagging() and command in harness.commands, ELECTION_LIMIT, failure
     )
+    if None in harness.commands:
+        raise req.SKIPS_NO_OPS.broken(
+            f"n1 applied {short(harness.commands)}; expected no None among them",
+            details={"action": "applied"},
+            rejected=harness.application(None),
+        )
     if harness.applied[-1] != (*place, command):
         raise req.TRUE_PLACE.broken(
             f"submit({command!r}) returned {describe_entry(place)}, but n1 applied "
@@ -179,18 +186,18 @@ def _must_wait_for_a_majority(harness: Harness, command: str) -> None:
         )
 
 
-async def majority(harness: Harness, interlude: Step) -> None:
+async def majority(harness: Harness, interlude: Step, error: RPCError | None = None) -> None:
     """Check that only followers which have accepted an entry count toward its majority.
 
-    The others acknowledge heartbeats, reject mismatches, and drop the entries or reply with an error.
+    The others acknowledge heartbeats, reject mismatches, and drop the entries. If there is an `error`,
+    n3 replies with it instead.
     """
     base = harness.log.last[0]
     ready = set(harness.peers[len(harness.peers) + 2 - harness.majority :])  # one too few
     follow = harness.follow(n3=harness.log.prefix(max(base - 1, 0)))
     submitted = False
-    snapshots: list[
-        ReceivedRequest
-    ] = []  # answered after the submit, when they no longer cover the log
+    # These are answered after the submit, when they no longer cover the log.
+    snapshots: list[ReceivedRequest] = []
 
     def answer(request: ReceivedRequest) -> Reply | RPCError | None:
         if request.peer == "n3" and isinstance(request.body, InstallSnapshot) and not submitted:
@@ -198,14 +205,14 @@ async def majority(harness: Harness, interlude: Step) -> None:
             return None
         if request.peer in ready or not brings_entries(harness, request, base):
             return follow(request)
-        return Unavailable("the disk is full") if request.peer == "n3" else None
+        return error if request.peer == "n3" else None
 
     await harness.elect(answer)
     await harness.must_submit("x")
     submitted = True
     for request in snapshots:
         harness.reply(request, harness.followers["n3"].receive(request.body))
-    await asyncio.sleep(1.5 * MAX_HEARTBEAT_GAP)
+    await asyncio.sleep(REPLY_LIMIT + 1.5 * MAX_HEARTBEAT_GAP)  # so that its calls time out
     _must_wait_for_a_majority(harness, "x")
     ready.add("n2")
     await _submit(harness, answer, ready, "y")
@@ -285,7 +292,7 @@ async def alone(harness: Harness, interlude: Step) -> None:
     for commands in (["x"], ["x", "y"]):
         await asyncio.sleep(ELECTION_LIMIT)
         if await harness.submit(commands[-1]) is None:
-            raise req.ELECTS_LEADER.broken(
+            raise req.LEADS_ALONE.broken(
                 f"n1 is the only server of its group, but after {ELECTION_LIMIT:g} s submit returned None; "
                 "expected it to be the leader",
                 rejected=harness.submission(commands[-1]),
@@ -295,7 +302,7 @@ async def alone(harness: Harness, interlude: Step) -> None:
     await asyncio.sleep(ELECTION_LIMIT)
     await harness.must_submit("z")
     await harness.must_hold(["x", "y", "z"])
-    for check in cases(harness.cluster, FROM_APPLY):
+    for check in cases(harness.cluster, {"the state machine calls submit": submit_from_apply}):
         await check(harness)
     for _ in cases(harness.cluster, {"apply submits 's' at its next call": None}):
         held = harness.machine
@@ -314,7 +321,7 @@ async def alone(harness: Harness, interlude: Step) -> None:
             )
 
 
-async def _submit_from_apply(harness: Harness) -> None:
+async def submit_from_apply(harness: Harness) -> None:
     """Check that the state machine of a leader with no open commands may call `submit` from `apply`."""
     since = len(harness.commands)
     await harness.cluster.ask(harness.server, "submit_from_apply", "r")
@@ -328,9 +335,6 @@ async def _submit_from_apply(harness: Harness) -> None:
         ),
         unmet=req.COMMITS,
     )
-
-
-FROM_APPLY = {"the state machine calls submit": _submit_from_apply}
 
 
 async def old_terms(harness: Harness, interlude: Step) -> None:
@@ -348,8 +352,15 @@ async def old_terms(harness: Harness, interlude: Step) -> None:
     def only_old_entries(request: ReceivedRequest) -> Reply | RPCError | None:
         return None if brings_entries(harness, request, last) else follow(request)
 
+    def slowly(request: ReceivedRequest) -> None:
+        if not brings_entries(harness, request, last):
+            harness.reply_slowly(request, harness.followers[request.peer].receive(request.body))
+
     own = await harness.elect(only_old_entries)
     await asyncio.sleep(0.5)
+    harness.responder = slowly  # so that some acknowledgments arrive after the submit
+    await asyncio.sleep(SLOW_REPLY)
+    harness.responder = only_old_entries
     await harness.submit("x")
     await asyncio.sleep(0.3)
     why = f"entry {base + 2} of term {term}, although no follower has an entry of the current term {own}"
@@ -367,6 +378,36 @@ async def repair(harness: Harness, interlude: Step) -> None:
     commit = harness.log.commit
     diverged = harness.log.prefix(commit - 1, [Entry(term - 1, "lost")] * 9)
     await _repair(harness, "y", n4=diverged, n5=harness.log.prefix(commit))
+
+
+async def empty_follower(harness: Harness) -> int:
+    """Check that a leader with sixty entries repairs n3's empty log.
+
+    Returns:
+        The number of requests that it took to reach entry 1.
+    """
+    await harness.extend(*range(1, 61), commit=60)
+    began, n3 = len(harness.received), Peer()
+    await harness.elect(harness.follow(n3=n3))
+    await harness.next(
+        AppendEntries,
+        ELECTION_LIMIT,
+        lambda body: body.prev_log_index == 0,
+        since=began,
+        what="n3's log is empty, and its rejections have next_index=1, but n1 did not send entry 1",
+        unmet=req.REPAIRS,
+        involved=["n3"],
+    )
+    await harness.until(
+        lambda: n3.entries[:60] == harness.log.entries,
+        APPLY_LIMIT,
+        lambda: f"n3 has {len(n3.entries)} entries; expected it to receive n1's first sixty",
+        unmet=req.REPAIRS,
+        involved=["n3"],
+    )
+    bodies = (request.body for request in harness.received[began:] if request.peer == "n3")
+    previous = [body.prev_log_index for body in bodies if isinstance(body, AppendEntries)]
+    return [*previous, 0].index(0) + 1
 
 
 async def _repair(harness: Harness, command: str, **logs: Peer) -> None:
@@ -515,17 +556,20 @@ async def requests_of_an_old_term(harness: Harness, interlude: Step) -> None:
     await must_converge(harness, follow, "x")
 
 
-async def unanswered_snapshot(harness: Harness, interlude: Step) -> None:
-    """Check that a leader keeps contact with followers that drop or reject its snapshot.
+async def unanswered_snapshot(
+    harness: Harness, interlude: Step, error: RPCError | None = None
+) -> None:
+    """Check that a leader keeps contact with n3 and n4, whose copies of its snapshot are lost.
 
-    In the end they accept it, but n4 takes almost as long to reply as the handout allows.
+    If there is an `error`, n4 replies with it instead. In the end both accept the snapshot, but n4
+    takes almost as long to reply as the handout allows.
     """
     follow = harness.follow(n3=Peer(), n4=Peer())
 
     def answer(request: ReceivedRequest) -> Reply | RPCError | None:
         if not isinstance(request.body, InstallSnapshot) or request.peer not in ("n3", "n4"):
             return follow(request)
-        return Unavailable("the disk is full") if request.peer == "n4" else None
+        return error if request.peer == "n4" else None
 
     await harness.elect(answer)
     began = harness.cluster.now

@@ -258,10 +258,8 @@ ELECTIONS: Situations = {
     ),
     "as a candidate; no peer replies": Situation(_CANDIDATE, _nothing),
     "as a candidate; all peers reject it": Situation(_CANDIDATE, partial(_answer, _reject)),
-    "as a candidate; all peers reply with errors": Situation(_CANDIDATE, partial(_answer, _fail)),
     "as the leader; just after its election": Situation(_LEADER, _nothing, 0),
     "as the leader; no follower replies": Situation(_LEADER, _nothing, LONG_OUTAGE),
-    "as the leader; all followers but n2 reply with errors": Situation(_LEADER, _only_n2_accepts),
     "as the leader; after a long pause": Situation(_LEADER, _pause, REPLY_LIMIT),
     "as the leader; a candidate of a later term": Situation(_LEADER, _later_candidate, 0),
 }
@@ -275,3 +273,8 @@ LOGS: Situations = {
     "as the leader; no follower acknowledges a command": Situation(_LEADER, _submit),
 }
 SNAPSHOTS: Situations = _hearing(SNAPSHOT_REQUESTS)
+# The situations of the hardening step.
+ERRORS: Situations = {
+    "as a candidate; all peers reply with errors": Situation(_CANDIDATE, partial(_answer, _fail)),
+    "as the leader; all followers but n2 reply with errors": Situation(_LEADER, _only_n2_accepts),
+}

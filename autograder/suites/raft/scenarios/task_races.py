@@ -41,7 +41,7 @@ from autograder.suites.raft.scenarios.term_rules import (
     become_leader,
 )
 from autograder.testkit import GAPS, cases
-from labs.node import RPCError, Unavailable
+from labs.node import RPCError
 from labs.node.hosts.control import NO_GAP
 
 Event = Callable[[], Awaitable[Any]]
@@ -100,8 +100,8 @@ async def _command_for_a_follower_without_snapshot(harness: Harness) -> Event:
     follow = harness.follow(n3=Peer())
 
     def answer(request: ReceivedRequest) -> Reply | RPCError | None:
-        full = request.peer == "n3" and isinstance(request.body, InstallSnapshot)
-        return Unavailable("the disk is full") if full else follow(request)
+        is_lost = request.peer == "n3" and isinstance(request.body, InstallSnapshot)
+        return None if is_lost else follow(request)
 
     await harness.elect(answer)
     await asyncio.sleep(COMMIT_LIMIT)

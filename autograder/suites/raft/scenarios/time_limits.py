@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from functools import cached_property, partial
 from typing import Any, NamedTuple
@@ -24,7 +24,7 @@ from autograder.suites.raft.harness.timing import (
     REACTION_TIME,
 )
 from autograder.suites.raft.harness.wire import Reply, describe_entry
-from autograder.suites.raft.scenarios.follower_rules import ODD_COMMANDS
+from autograder.suites.raft.scenarios.follower_rules import COMMANDS, ODD_COMMANDS
 from autograder.suites.raft.scenarios.leader_rules import (
     brings_entries,
     must_converge,
@@ -47,12 +47,14 @@ class Followers(NamedTuple):
         first_only: Whether `reply` applies only to each follower's first request with new entries.
         prompt: The followers that reply at once. If there are any, the network counts as fast.
         limit: The seconds within which the leader must apply the first command.
+        checks_latency: Whether the leader must apply every command within 30 ms.
     """
 
     reply: Callable[[Harness, ReceivedRequest], Reply | RPCError | None]
     first_only: bool = False
     prompt: tuple[str, ...] = ()
     limit: float = APPLY_LIMIT
+    checks_latency: bool = False
 
 
 def _at_once(harness: Harness, request: ReceivedRequest) -> Reply:
@@ -75,6 +77,7 @@ FAST = {
     "all followers reply": Followers(_at_once, prompt=("n2", "n3")),
     "n3 is down": Followers(_only_n2, prompt=("n2",)),
 }
+LOW_LATENCY = {name: each._replace(checks_latency=True) for name, each in FAST.items()}
 SLOW = {"each reply takes 0.2 s": Followers(_slowly)}
 LOSSY = {
     "the first request to each follower is lost": Followers(lambda *_: None, first_only=True),
@@ -141,7 +144,11 @@ class _Trial:
         await self._submit(self._harness.command().ljust(_LARGE_COMMAND, "."))
 
     async def burst(self) -> None:
-        """Submit several commands at once, of which some are equal or empty."""
+        """Submit several commands at once, of which two are equal."""
+        await asyncio.gather(*map(self._submit, COMMANDS))
+
+    async def odd_burst(self) -> None:
+        """Submit several commands at once, of which most are empty."""
         await asyncio.gather(*map(self._submit, ODD_COMMANDS))
 
     async def stream(self) -> None:
@@ -182,9 +189,10 @@ class _Trial:
             index = self._submitted[0].place[0]
             unmet = req.SENDS_COMMIT_INDEX if index in harness.applied_at else req.COMMITS
             raise unmet.broken(f"{self._overdue()} within {limit:g} s", details={"index": index})
-        if self._followers.prompt:
+        if self._followers.checks_latency:
             await asyncio.sleep(COMMIT_LIMIT + REACTION_TIME)
             self._check_latencies()
+        if self._followers.prompt:
             harness.must_keep_contact(self._began)
         harness.responder = follow
         await self._must_converge()
@@ -224,22 +232,23 @@ class _Trial:
             await _must_catch_up(harness, peer, last, ELECTION_LIMIT, "replies to every request")
 
 
-_LOADS = {
+Loads = Mapping[str, Callable[[_Trial], Awaitable[None]]]
+_LOADS: Loads = {
     "one command": _Trial.one_command,
     "several commands at once": _Trial.burst,
     "a steady stream of commands": _Trial.stream,
 }
+ODD_LOADS: Loads = {"empty commands": _Trial.odd_burst, "a large command": _Trial.large_command}
 
 
-async def under_load(harness: Harness, behaviors: Mapping[str, Followers]) -> None:
+async def under_load(
+    harness: Harness, behaviors: Mapping[str, Followers], loads: Loads = _LOADS
+) -> None:
     """Check a newly elected leader in a group of three with each behavior and each load."""
     await harness.extend()
     follow = harness.follow()
     await must_converge(harness, follow, harness.command())
-    trials = pairwise(behaviors, _LOADS)
-    # A server may rewrite its whole log at each change, so the large command comes last.
-    trials |= pairwise(behaviors, {"a large command": _Trial.large_command})
-    for followers, load in cases(harness.cluster, trials):
+    for followers, load in cases(harness.cluster, pairwise(behaviors, loads)):
         trial = _Trial(harness, followers)
         await load(trial)
         await trial.check(follow)

@@ -7,12 +7,13 @@ from contextlib import suppress
 
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness.one_server import Harness
-from autograder.suites.raft.harness.scripted_peers import silence
-from autograder.suites.raft.harness.timing import MAX_ELECTION_TIMEOUT
+from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, agree, silence
+from autograder.suites.raft.harness.timing import ELECTION_LIMIT, MAX_ELECTION_TIMEOUT
 from autograder.suites.raft.harness.wire import AppendEntries, Entry, describe_entry
 from autograder.suites.raft.scenarios.leader_rules import must_converge
 from autograder.suites.raft.scenarios.starting_states import Step
 from autograder.testkit import Requirement
+from labs.node import RPCError
 
 
 async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:
@@ -232,3 +233,25 @@ async def compare_logs(harness: Harness) -> None:
             rejected=harness.sending(vote),
         )
     await harness.must_have_last_entry()
+
+
+async def wins_with_two_of_four(harness: Harness, error: RPCError | None = None) -> None:
+    """Check that failed calls neither count as votes nor hold up the others, and no vote counts twice.
+
+    The group must have five servers. n2 and n3 are down, or reply with `error`.
+    """
+    voters = {"n5"}
+
+    def answer(request: ReceivedRequest) -> RPCError | None:
+        if request.peer not in voters:
+            return error
+        harness.reply_slowly(request, agree(request))
+        return None
+
+    await harness.extend()
+    harness.responder = answer
+    for _ in range(2):
+        await harness.last_entry()  # waits for the next election
+    voters.add("n4")
+    message = "n4 and n5 granted every RequestVote after 0.2 s, but n1 sent no heartbeat"
+    await harness.next(AppendEntries, ELECTION_LIMIT, what=message)
