@@ -45,7 +45,7 @@ class Raft(Protocol):
     def compact(self, index: int, snapshot: str) -> None:
         """Replace the log up to and including `index` with `snapshot`, the state after that entry.
 
-        The machine must already have applied `index`. Raises `Unavailable` if the disk is full.
+        The machine must already have applied `index`.
         """
         ...
 

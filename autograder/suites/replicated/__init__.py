@@ -9,7 +9,7 @@ with a counter, because repeating a command changes neither of the lab's stores.
 
 Several tests end with random walks: `scenarios/log_walk.py` varies the log, and
 `scenarios/contract_walks.py` the calls. Each scenario states the replies that it expects, so the suite has
-no separate checks.
+no separate checks. `harness/symptoms.py` has the requirement that each kind of wrong outcome breaks.
 """
 
 MODULES = ("test_submit", "test_snapshots", "test_clerk", "test_groups", "test_once")
@@ -17,25 +17,33 @@ MODULES = ("test_submit", "test_snapshots", "test_clerk", "test_groups", "test_o
 # Tests that run with a third of the seeds; see `seeds.py`.
 LONG = (
     "test_another_command_at_its_index",
+    "test_any_text",
     "test_clerks_of_a_restarted_process",
     "test_deposed_and_elected_again",
     "test_deposed_server_does_not_know",
     "test_disk_is_full",
     "test_duplicates_in_flight",
     "test_each_gets_its_own_answer",
+    "test_errors_are_exact",
     "test_far_servers",
     "test_follower_does_nothing",
     "test_get_waits_for_its_entry",
     "test_given_up",
     "test_group_of_one",
+    "test_leader_is_remembered",
+    "test_log_size_is_tight",
     "test_log_stays_short",
     "test_next_leader_knows_what_was_answered",
     "test_no_snapshots_are_wanted",
     "test_nobody_leads_for_long",
+    "test_old_write_gets_no_other_result",
+    "test_put_outlives_its_leader",
     "test_put_waits_for_its_entry",
+    "test_refusal_is_no_doubt",
     "test_refusals_are_answers",
     "test_retry_is_the_same_operation",
     "test_rules_hold_after_snapshots",
+    "test_search_is_fast",
     "test_silent_servers_are_left",
     "test_snapshot_is_the_whole_store",
     "test_snapshot_knows_what_was_answered",

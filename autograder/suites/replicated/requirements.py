@@ -10,13 +10,14 @@ from autograder.testkit import Kind, Requirement, Rule
 
 LOG = rsm.LOG
 PLACE = Rule("replicated", "An index and a term together identify a command", 2)
-FOLLOWER = rsm.FOLLOWER
+FOLLOWER = Rule("replicated", "A server that is not the leader", 3)
 LOST_LEADERSHIP = Rule("replicated", "A server that loses leadership", 4)
 REJECTIONS = rsm.REJECTIONS
 SNAPSHOTS = rsm.SNAPSHOTS
 CLERK = Rule("replicated", "The clerk", 7)
 MAYBE = Rule("replicated", "Maybe", 8)
 THROUGHPUT = Rule("replicated", "Throughput", 9)
+DUPLICATES = Rule("replicated", "Duplicates", 10)
 LINEARIZABILITY = Rule("replicated", "Linearizability", section=INVARIANTS)
 EXACTLY_ONCE = Rule("replicated", "Exactly-once execution", section=INVARIANTS)
 
@@ -35,13 +36,8 @@ WAITS_FOR_ENTRY = Requirement(
 LEADER_SERVES = Requirement(
     LOG,
     Kind.PROGRESS,
-    "While a server is the leader, it submits each request, waits at least 1 s for the entry, and "
+    "While a server is the leader, it submits each request, waits at least 0.1 s for the entry, and "
     "replies with its result.",
-)
-READS_AT_ENTRY = Requirement(
-    LOG,
-    Kind.DEVIATION,
-    "A get returns the result of executing the log up to its own entry, and no further.",
 )
 MATCHES_TERM = Requirement(
     PLACE,
@@ -50,22 +46,13 @@ MATCHES_TERM = Requirement(
     "Unavailable.",
     "linearizability",
 )
-FOLLOWER_ERROR = Requirement(
-    FOLLOWER,
-    Kind.DEVIATION,
-    "A server that is not the leader replies with Unavailable, and with no other error.",
+FOLLOWER_REPLIES = Requirement(
+    FOLLOWER, Kind.PROGRESS, "A server that is not the leader replies with an error within 1 s."
 )
 DEPOSED_REPLIES = Requirement(
     LOST_LEADERSHIP,
     Kind.PROGRESS,
-    "A server that steps down or enters a later term replies to every waiting client with Deposed "
-    "within 1 s.",
-)
-DEPOSED_IS_UNSURE = Requirement(
-    LOST_LEADERSHIP,
-    Kind.SAFETY,
-    "A put whose entry may commit gets Deposed, because Unavailable guarantees that it is never executed.",
-    "linearizability",
+    "A server that loses leadership replies to every waiting client within 10 s.",
 )
 PASSES_REJECTION = Requirement(
     REJECTIONS,
@@ -102,65 +89,28 @@ READS_RESTORED_STATE = Requirement(
     "linearizability",
 )
 SHORT_LOG = Requirement(
-    SNAPSHOTS, Kind.COST, "Every server takes a snapshot when its log exceeds `max_log` bytes."
-)
-FEW_SNAPSHOTS = Requirement(
     SNAPSHOTS,
     Kind.COST,
-    "A server takes a snapshot only when its log exceeds `max_log` bytes, and never if that is 0.",
-    clause="Too many snapshots",
+    "Every server takes a snapshot soon after its log exceeds `max_log` bytes.",
 )
-SMALL_SNAPSHOT = Requirement(
-    SNAPSHOTS, Kind.COST, "A snapshot holds the state, and not its history.", clause="Snapshot size"
-)
-RETRIES_SNAPSHOT = Requirement(
-    SNAPSHOTS,
-    Kind.COST,
-    "If a full disk rejects a snapshot, the server takes one within 5 s after the disk has space again.",
-    clause="No space for a snapshot",
-)
-SURVIVES_FULL_DISK = Requirement(
-    SNAPSHOTS,
-    Kind.PROGRESS,
-    "If `compact` raises Unavailable, the waiting client still gets its result.",
-    clause="No space for a snapshot",
-)
-FULL_DISK_IS_FINAL = Requirement(
-    SNAPSHOTS,
-    Kind.SAFETY,
-    "A put that got an error because the disk was full is never executed.",
-    "linearizability",
-    clause="No space for a command",
-)
+NO_SNAPSHOTS = Requirement(SNAPSHOTS, Kind.COST, "A server takes no snapshot if `max_log` is 0.")
 
 # Clerks
 FINDS_LEADER = Requirement(
     CLERK,
     Kind.PROGRESS,
-    "A clerk passes on the leader's result or rejection within 1 s, or within 3 s if some servers are "
-    "silent, or within 5 s after an election.",
-)
-WAITS_FOR_SLOW_REPLY = Requirement(
-    CLERK,
-    Kind.PROGRESS,
-    "A clerk waits long enough for a reply when a message takes 0.5 s in each direction.",
-    clause="Slow network",
+    "A clerk passes on the leader's result or rejection within 15 s, or within a minute after silent "
+    "servers or an election.",
 )
 KEEPS_TRYING = Requirement(
     CLERK,
     Kind.PROGRESS,
     "After Unavailable, Deposed or a timeout, a clerk keeps trying until a leader replies.",
 )
-REMEMBERS_LEADER = Requirement(
-    CLERK,
-    Kind.COST,
-    "After any reply from the leader, a clerk sends its next operation to that server alone.",
-    clause="Known leader",
-)
 REQUEST_RATE = Requirement(
     CLERK,
     Kind.COST,
-    "A clerk sends at most 100 requests per second for one operation.",
+    "A clerk pauses between its retries, and sends at most 1,000 requests per second.",
     clause="No leader",
 )
 RAISES_MAYBE = Requirement(
@@ -172,8 +122,7 @@ RAISES_MAYBE = Requirement(
 NO_NEEDLESS_MAYBE = Requirement(
     MAYBE,
     Kind.DEVIATION,
-    "A clerk raises Maybe only if a put is rejected after an attempt at the same put got Deposed or "
-    "no reply.",
+    "A clerk raises Maybe only if a put is rejected after a failed attempt at the same put.",
     clause="Known outcome",
 )
 RETURNS_REPLY = Requirement(
@@ -193,7 +142,13 @@ LINEARIZABLE = Requirement(
 FAST = Requirement(
     THROUGHPUT,
     Kind.COST,
-    "A clerk completes 100 puts per second, so neither it nor the leader sleeps during a put.",
+    "A clerk completes 15 puts per second, so neither it nor the leader sleeps for long during a put.",
+)
+NEVER_DENIES_PUT = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "A put that has taken effect returns or raises Maybe, whichever error its first attempt got.",
+    "linearizability",
 )
 COMPLETES = Requirement(
     None, Kind.PROGRESS, "Every operation gets its result once the group has a leader."
@@ -203,8 +158,8 @@ COMPLETES = Requirement(
 SAME_REPLY = Requirement(
     EXACTLY_ONCE,
     Kind.SAFETY,
-    "Every server recognizes a duplicate by its client and number, and gives it no result other than "
-    "the original's.",
+    "Every server recognizes a duplicate by its client and number, and repeats the result of a client's "
+    "latest request.",
     "exactly-once execution",
 )
 EXECUTED_ONCE = Requirement(
@@ -232,4 +187,96 @@ ACCEPTS_LATEST = Requirement(
     Kind.PROGRESS,
     "A clerk has a unique name and rising numbers, and only a request that is older than its latest "
     "one gets OldRequest.",
+)
+
+# Hardening
+FOLLOWER_ERROR = Requirement(
+    FOLLOWER,
+    Kind.DEVIATION,
+    "A server that is not the leader replies with Unavailable, and with no other error.",
+    clause="Two errors",
+)
+DEPOSED_IS_UNSURE = Requirement(
+    FOLLOWER,
+    Kind.SAFETY,
+    "A put whose entry may commit gets Deposed, because Unavailable guarantees that it is never executed.",
+    "linearizability",
+    clause="Two errors",
+)
+DEPOSED_PROMPTLY = Requirement(
+    LOST_LEADERSHIP,
+    Kind.PROGRESS,
+    "A server that steps down or enters a later term replies to every waiting client within 1 s.",
+    clause="Prompt errors",
+)
+TIGHT_LOG = Requirement(
+    SNAPSHOTS,
+    Kind.COST,
+    "The applied entries in a log never take more than twice `max_log` bytes.",
+    clause="Log size",
+)
+FEW_SNAPSHOTS = Requirement(
+    SNAPSHOTS,
+    Kind.COST,
+    "A server takes about one snapshot for every `max_log` bytes of commands.",
+    clause="Log size",
+)
+SMALL_SNAPSHOT = Requirement(
+    SNAPSHOTS, Kind.COST, "A snapshot holds the state, and not its history.", clause="Snapshot size"
+)
+RETRIES_SNAPSHOT = Requirement(
+    SNAPSHOTS,
+    Kind.COST,
+    "If a full disk rejects a snapshot, the server takes one within 5 s after the disk has space again.",
+    clause="No space for a snapshot",
+)
+SURVIVES_FULL_DISK = Requirement(
+    SNAPSHOTS,
+    Kind.PROGRESS,
+    "If `compact` raises Unavailable, the waiting client still gets its result.",
+    clause="No space for a snapshot",
+)
+FULL_DISK_IS_FINAL = Requirement(
+    SNAPSHOTS,
+    Kind.SAFETY,
+    "A put that got an error because the disk was full is never executed.",
+    "linearizability",
+    clause="No space for a command",
+)
+WAITS_FOR_SLOW_REPLY = Requirement(
+    CLERK,
+    Kind.PROGRESS,
+    "A clerk waits long enough for a reply when a message takes 0.5 s in each direction.",
+    clause="Slow network",
+)
+REMEMBERS_LEADER = Requirement(
+    CLERK,
+    Kind.COST,
+    "After any reply from the leader, a clerk sends its next operation to that server alone.",
+    clause="Known leader",
+)
+SEARCHES_QUICKLY = Requirement(
+    CLERK,
+    Kind.COST,
+    "A clerk finds the leader within 1 s, or within 3 s if some servers are silent, or within 5 s after "
+    "an election.",
+    clause="Fast search",
+)
+LOW_REQUEST_RATE = Requirement(
+    CLERK,
+    Kind.COST,
+    "A clerk sends at most 100 requests per second for one operation.",
+    clause="Fast search",
+)
+REFUSAL_IS_NO_DOUBT = Requirement(
+    MAYBE,
+    Kind.DEVIATION,
+    "A clerk raises the rejection of a put, and not Maybe, if all earlier attempts got Unavailable.",
+    clause="Refused attempt",
+)
+OLD_WRITE_REPLY = Requirement(
+    DUPLICATES,
+    Kind.DEVIATION,
+    "A duplicate of a client's older write gets an error, or the original result.",
+    clause="Reply to an old write",
 )

@@ -7,15 +7,16 @@ from itertools import count
 
 from autograder.checkers import VersionedStore
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.explanations import slow_puts
+from autograder.suites.replicated.explanations import diagnose_group, slow_puts
 from autograder.suites.replicated.harness.group import (
     CLERK,
     FIRST_LIMIT,
-    start_group,
+    start_core_group,
     start_monitored,
     start_workload,
 )
-from autograder.suites.replicated.harness.services import MAX_LOG, PADDING
+from autograder.suites.replicated.harness.services import MAX_LOG, PADDING, start_kv
+from autograder.suites.replicated.scenarios.doubtful_puts import FAULTS, check_doubtful_put
 from autograder.suites.replicated.scenarios.faults import (
     all_faults,
     crash_leaders,
@@ -30,6 +31,7 @@ from autograder.suites.support.own_layers.repeats import on_own_layers
 from autograder.testkit import (
     Cluster,
     assert_linearizable,
+    cases,
     enforces,
     fallback,
     optional,
@@ -38,7 +40,7 @@ from autograder.testkit import (
 )
 
 INVARIANTS = "What must always hold"
-_MIN_THROUGHPUT = 100  # sequential puts per second that one clerk must achieve
+_MIN_THROUGHPUT = 15  # sequential puts per second that one clerk must achieve
 
 
 async def _start_clients(group: Group, clerks: int, readers: int = 0) -> Workload:
@@ -68,11 +70,25 @@ async def _verify(workload: Workload) -> None:
     workload.must_overlap_faults()
 
 
+@points(2)
+@enforces(4, 8)
+@enforces(section=INVARIANTS)
+async def test_put_outlives_its_leader(cluster: Cluster) -> None:
+    """A put that commits after its leader has stopped waiting for it is never reported as rejected."""
+    group = await start_kv(cluster, MAX_LOG)
+    cluster.trace.diagnoses.append(partial(diagnose_group, cluster))
+    for _ in range(2):
+        await group.add_server()
+    [clerk] = await cluster.clients(1, CLERK, servers=[server.id for server in group.servers])
+    for fault in cases(cluster, FAULTS):
+        await check_doubtful_put(group, clerk, fault)
+
+
 @points(3)
 @enforces(section=INVARIANTS)
 async def test_leaders_are_killed(cluster: Cluster) -> None:
     """The store stays linearizable while one leader after another crashes."""
-    workload = await _start_clients(await start_group(cluster, 3), 5)
+    workload = await _start_clients(await start_core_group(cluster, 3), 5)
     await workload.run_during(crash_leaders(workload))
 
 
@@ -80,18 +96,18 @@ async def test_leaders_are_killed(cluster: Cluster) -> None:
 @enforces(section=INVARIANTS)
 async def test_leaders_of_minorities(cluster: Cluster) -> None:
     """The store stays linearizable while leaders are partitioned into a minority."""
-    workload = await _start_clients(await start_group(cluster, 5), 5, readers=3)
+    workload = await _start_clients(await start_core_group(cluster, 5), 5, readers=3)
     await workload.run_during(split(workload))
 
 
-@points(4)
+@points(3)
 @enforces(section=INVARIANTS)
 async def test_all_are_killed(cluster: Cluster) -> None:
     """No result that a client has received is lost when all servers lose power at once.
 
     The servers take snapshots, which keep their logs short.
     """
-    workload = await _start_clients(await start_group(cluster, 5, MAX_LOG), 5)
+    workload = await _start_clients(await start_core_group(cluster, 5, MAX_LOG), 5)
     await workload.run_during(cut_power(workload))
     if isinstance(group := workload.group, OwnGroup):
         clerk, versions = _first_clerk(group), count()
@@ -102,11 +118,11 @@ async def test_all_are_killed(cluster: Cluster) -> None:
         )
 
 
-@points(4)
+@points(3)
 @enforces(section=INVARIANTS)
 async def test_everything_at_once(cluster: Cluster) -> None:
     """The store stays linearizable under lost and delayed messages, crashes, partitions and snapshots."""
-    group = await start_group(cluster, 5, MAX_LOG)
+    group = await start_core_group(cluster, 5, MAX_LOG)
     group.operation_limit = LOSSY_OPERATION_LIMIT
     workload = await _start_clients(group, 8)
     end_after_stall(cluster, cluster.network.unreliable().remove, LOSSY_OPERATION_LIMIT)
@@ -115,7 +131,7 @@ async def test_everything_at_once(cluster: Cluster) -> None:
 
 async def _run_on_fake_raft(cluster: Cluster) -> None:
     """Run the faults of `test_own_raft` on the fake Raft."""
-    await _check_under_crashes(await start_group(cluster, 3))
+    await _check_under_crashes(await start_core_group(cluster, 3))
     print("your own raft/ is missing or failed, so this test ran on the fake Raft")
 
 
@@ -144,8 +160,8 @@ async def _check_under_crashes(group: Group) -> None:
 @points(1)
 @enforces(9)
 async def test_pace(cluster: Cluster) -> None:
-    """On a fast, reliable network, a clerk completes 100 sequential puts per second."""
-    group = await start_group(cluster, 3)
+    """On a fast, reliable network, a clerk completes 15 sequential puts per second."""
+    group = await start_core_group(cluster, 3)
     await group.wait_for_leader()
     [session] = await cluster.clients(1, CLERK, servers=group.names)
     clerk = Clerk(cluster, session, tolerates_maybe=True)

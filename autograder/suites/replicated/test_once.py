@@ -10,16 +10,20 @@ from pathlib import Path
 
 from autograder.checkers import KeyValue
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.harness.group import FIRST_LIMIT, start_group
+from autograder.suites.replicated.harness.group import FAILOVER_LIMIT, FIRST_LIMIT, start_core_group
+from autograder.suites.replicated.harness.servers import ONCE_SERVER
 from autograder.suites.replicated.harness.services import (
     MAX_LOG,
-    ONCE_SERVER,
-    RETRY_LIMIT,
     OnceGroup,
     OnceOperation,
     start_once,
 )
-from autograder.suites.replicated.scenarios.contract_walks import ONCE_CLERK, walk_clerks
+from autograder.suites.replicated.harness.symptoms import expect_result, wrong_results_break
+from autograder.suites.replicated.scenarios.contract_walks import (
+    CANCELED_ONCE_CLERK,
+    ONCE_CLERK,
+    walk_clerks,
+)
 from autograder.suites.replicated.scenarios.faults import all_faults
 from autograder.suites.replicated.scenarios.store_walks import walk_servers
 from autograder.suites.support.groups.group import Group, Workload
@@ -47,17 +51,18 @@ from autograder.suites.support.stores.appends import check_appends, unique
 from autograder.testkit import (
     Cluster,
     Message,
+    Requirement,
     Session,
     assert_linearizable,
     cases,
     enforces,
+    hardening,
     points,
 )
 
 CLERK = "replicated/once.py:OnceClerk"
 _CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"
-_OPERATION_LIMIT = 10.0  # seconds for an operation of a clerk
-_LIMIT_UNDER_FAULTS = 300.0  # the same while servers crash and messages are lost
+_LIMIT_UNDER_FAULTS = 300.0  # seconds for an operation while servers crash and messages are lost
 _OTHER_CLIENTS = 1_100  # clients that write between a request and its duplicate
 _WRITES = {"an append": "append", "a put": "put"}
 _INVARIANTS = "What must always hold"
@@ -65,8 +70,17 @@ _IN_ORDER = "that is its result if every earlier request is executed once"
 _SAME_REPLY = "that was the reply to the original"
 
 
-async def _check_duplicates(group: OnceGroup, states: dict[str, Transition]) -> None:
-    """Check that duplicate requests change nothing after each transition in `states`, such as a restart."""
+async def _check_duplicates(
+    group: OnceGroup,
+    states: dict[str, Transition],
+    requirement: Requirement = req.SAME_REPLY,
+    old_replies: bool = False,
+) -> None:
+    """Check that duplicate requests change nothing after each transition in `states`, such as a restart.
+
+    A wrong result after the transition breaks `requirement`. No clerk waits for the reply to an older
+    request, so that is checked only with `old_replies`.
+    """
     for enter in cases(group.cluster, states):
         key = group.new_key()
         script: list[tuple[str, str, str | None, Outcome]] = [
@@ -93,15 +107,18 @@ async def _check_duplicates(group: OnceGroup, states: dict[str, Transition]) -> 
             allowed = [reply, "bcdef"] if operation.type == "get" else [reply]  # it may run twice
             duplicate = await group.do(*operation)
             if operation is latest[operation.client]:
-                await duplicate.expect(*allowed, because=_SAME_REPLY)
-            elif operation.type != "get":
+                with wrong_results_break(requirement):
+                    await expect_result(duplicate, *allowed, because=_SAME_REPLY)
+            elif old_replies and operation.type != "get":
                 last = latest[operation.client]
                 because = (
                     f"it was executed before its client's {last.type} with the number {last.number}"
                 )
-                await duplicate.expect_error(reply, because=because)
+                with req.OLD_WRITE_REPLY.checking():
+                    await duplicate.expect_error(reply, because=because)
             if operation.type != "get":
-                await group.expect_value(key, "bcdef", f"{duplicate.name} must change nothing")
+                with wrong_results_break(requirement):
+                    await group.expect_value(key, "bcdef", f"{duplicate.name} must change nothing")
 
 
 async def _write_from_many_clients(group: OnceGroup, number: int = _OTHER_CLIENTS) -> None:
@@ -133,11 +150,10 @@ async def test_snapshot_knows_what_was_answered(cluster: Cluster) -> None:
     Each write is executed once in any sequence of duplicates, snapshots, restarts and elections.
     """
     group = await start_once(cluster, MAX_LOG)
-    await _check_duplicates(group, SNAPSHOT_STATES)
+    await _check_duplicates(group, SNAPSHOT_STATES, req.RESTORES_TABLE)
     await pause(group)  # later snapshots must keep the idle clients, for the final check
     await walk_servers(group, 14)
-    await asyncio.sleep(RETRY_LIMIT)  # a disk may just have been full
-    for size in cases(cluster, {"the table has 300 more clients, and a large reply": 70_000}):
+    for size in cases(cluster, {"the table has 300 more clients": 50}):
         await _write_from_many_clients(group, 300)
         await group.expect(group.operation("late", "put", "large", size * "v"), OK)
         late = group.operation("late", "append", "large", "b")
@@ -166,7 +182,7 @@ async def _in_one_step(
 ) -> list[Request]:
     with group.cluster.network.hold(lambda message: message.src == write.client) as hold:
         attempts = [group.request(group.leader, *write) for _ in range(2)]
-        await hold.wait(_OPERATION_LIMIT, "the test sends two requests", number=2)
+        await hold.wait(FAILOVER_LIMIT, "the test sends two requests", number=2)
     hold.release()
     await group.finish(*attempts)
     await group.do(*other)
@@ -204,7 +220,7 @@ async def test_duplicates_in_flight(cluster: Cluster) -> None:
     await _append_equal_values(group)
     for type in _WRITES.values():
         await _retry_lost_entry(group, type)
-    await walk_servers(group, 14, exact_reads=True)
+    await walk_servers(group, 14)
 
 
 async def _repeat_empty_append(group: OnceGroup) -> None:
@@ -229,13 +245,13 @@ async def _retry_lost_entry(group: OnceGroup, type: str) -> None:
     write = group.operation("ann", type, group.new_key(), "a")
     server, attempt = group.leader, await group.send(*write)
     await fail_over(group)
-    await attempt.expect_error(because="no entry for it was committed")
+    await group.expect_deposed(attempt, because="no entry for it was committed")
     await group.elect(server)  # only this server can remember the lost attempt
     await group.expect(write, "" if type == "append" else OK, because=_IN_ORDER)
     await group.expect_value(write.key, "a", f"only the retry of ann's {type} was committed")
 
 
-@points(1)
+@points(2)
 @enforces(7, 11)
 @enforces(section=_INVARIANTS)
 async def test_retry_is_the_same_operation(cluster: Cluster) -> None:
@@ -243,7 +259,7 @@ async def test_retry_is_the_same_operation(cluster: Cluster) -> None:
 
     Under any sequence of faults, the clerk keeps trying, and each new write is a new operation.
     """
-    group = await start_group(cluster, 3, program=ONCE_SERVER)
+    group = await start_core_group(cluster, 3, program=ONCE_SERVER)
     writer, other = await cluster.clients(2, CLERK, processes=1, servers=group.names)
     for type in cases(cluster, _WRITES):
         key = f"x-{type}"
@@ -251,11 +267,11 @@ async def test_retry_is_the_same_operation(cluster: Cluster) -> None:
         with cluster.network.hold(partial(_has_type, f"{type}_ok"), limit=1) as hold:
             write = invoke(writer, type, key, "b")
             with req.COMPLETES.checking():
-                await hold.wait(_OPERATION_LIMIT, f"a server replies to {write.name}")
+                await hold.wait(FAILOVER_LIMIT, f"a server replies to {write.name}")
         cluster.injected(f"the reply to {write.name} is lost")
         reply, before = ("a", "ab") if type == "append" else (OK, "b")
         await _expect(other, ("append", key, "c"), before)
-        await write.expect(reply, because=_IN_ORDER, within=_OPERATION_LIMIT)
+        await write.expect(reply, because=_IN_ORDER, within=FAILOVER_LIMIT)
         await _expect(other, ("get", key), f"{before}c")
     await _pause_a_clerk(group, other)
     await group.crash(*group.servers)  # their timers would run through the walks' long waits
@@ -270,18 +286,18 @@ async def _pause_a_clerk(group: Group, other: Session) -> None:
         key = f"y{point.number}"
         append = invoke(slow, "append", key, "a")
         log_step(cluster, f"{append.name} begins")
-        async with point.paused(slow.member.id, append.task, _OPERATION_LIMIT):
+        async with point.paused(slow.member.id, append.task, FAILOVER_LIMIT):
             with group.split_off(await group.wait_for_leader()):
                 await asyncio.sleep(2.0)
             second = invoke(other, "append", key, "b")
             log_step(cluster, f"{second.name} runs under a new leader")
-            is_second = await second.expect("", "a", within=_OPERATION_LIMIT) == "a"
-        await append.expect("" if is_second else "b", because=_IN_ORDER, within=_OPERATION_LIMIT)
+            is_second = await second.expect("", "a", within=FAILOVER_LIMIT) == "a"
+        await append.expect("" if is_second else "b", because=_IN_ORDER, within=FAILOVER_LIMIT)
         await _expect(other, ("get", key), "ab" if is_second else "ba")
 
 
 async def _expect(clerk: Session, args: tuple[str, ...], outcome: Outcome) -> None:
-    await invoke(clerk, *args).expect(outcome, because=_IN_ORDER, within=_OPERATION_LIMIT)
+    await expect_result(invoke(clerk, *args), outcome, because=_IN_ORDER, within=FAILOVER_LIMIT)
 
 
 def _has_type(type: str, message: Message) -> bool:
@@ -293,21 +309,20 @@ def _has_type(type: str, message: Message) -> bool:
 @enforces(section=_INVARIANTS)
 async def test_clerks_of_a_restarted_process(cluster: Cluster) -> None:
     """A restarted client process has new clerks, and no server confuses them with the old ones."""
-    group = await start_group(cluster, 3, program=ONCE_SERVER)
+    group = await start_core_group(cluster, 3, program=ONCE_SERVER)
     [clerk] = await cluster.clients(1, CLERK, servers=group.names)
-    for n in range(3):
-        await _expect(clerk, ("put", "k", str(n)), OK)
-        await _expect(clerk, ("append", "k", "!"), str(n))
+    for before, value in (("", "a"), ("a", "b"), ("ab", "c")):
+        await _expect(clerk, ("append", "k", value), before)
         await cluster.restart(clerk.member)
-    await _expect(clerk, ("get", "k"), "2!")
+    await _expect(clerk, ("get", "k"), "abc")
 
 
-@points(1)
+@hardening(1)
 @enforces(11)
 @enforces(section=_INVARIANTS)
 async def test_given_up(cluster: Cluster) -> None:
     """A canceled write is executed at most once, and the clerk's next write is a new operation."""
-    group = await start_group(cluster, 3, program=ONCE_SERVER)
+    group = await start_core_group(cluster, 3, program=ONCE_SERVER)
     [caller] = await cluster.clients(1, _CALLER, servers=group.names)
     for type in cases(cluster, _WRITES):
         key = f"x-{type}"
@@ -317,10 +332,19 @@ async def test_given_up(cluster: Cluster) -> None:
         written = "ab" if type == "append" else "b"
         because = f"the canceled {type} of 'b' is executed once or not at all"
         append = invoke(caller, "append", key, "c")
-        before = await append.expect("a", written, because=because, within=_OPERATION_LIMIT)
+        before = await append.expect("a", written, because=because, within=FAILOVER_LIMIT)
         await invoke(caller, "get", key).expect(
-            f"{before}c", because=f"{append.name} returned {before!r}", within=_OPERATION_LIMIT
+            f"{before}c", because=f"{append.name} returned {before!r}", within=FAILOVER_LIMIT
         )
+    await group.crash(*group.servers)  # their timers would run through the walks' long waits
+    await walk_clerks(cluster, CLERK, CANCELED_ONCE_CLERK, walks=8)
+
+
+@hardening(1)
+@enforces(10)
+async def test_old_write_gets_no_other_result(cluster: Cluster) -> None:
+    """A duplicate of a client's older write gets an error, or the original result."""
+    await _check_duplicates(await start_once(cluster), LOG_STATES, old_replies=True)
 
 
 @points(3)
@@ -328,7 +352,7 @@ async def test_given_up(cluster: Cluster) -> None:
 @enforces(section=_INVARIANTS)
 async def test_each_append_is_done_once(cluster: Cluster) -> None:
     """Each append is executed exactly once, despite crashes, partitions and snapshots."""
-    group = await start_group(cluster, 5, MAX_LOG, ONCE_SERVER)
+    group = await start_core_group(cluster, 5, MAX_LOG, ONCE_SERVER)
     clerks = await cluster.clients(5, CLERK, servers=group.names)
     if not uses_own_layers(cluster):  # so that a store that never works fails quickly
         await invoke(clerks[0], "append", "first", "a").outcome(FIRST_LIMIT)
@@ -362,5 +386,4 @@ async def _value_of(clerk: Session, name: str, *args: str) -> str:
 
 
 test_clerks_of_a_restarted_process_on_own_layers = on_own_layers(test_clerks_of_a_restarted_process)
-test_given_up_on_own_layers = on_own_layers(test_given_up)
 test_each_append_is_done_once_on_own_layers = on_own_layers(test_each_append_is_done_once)

@@ -13,6 +13,7 @@ ABOUT = (
 FAKE_RAFT = "the fake Raft simulates a leader that has lost its majority"
 SENT_TWICE = "the test itself sends each request twice"
 FULL_DISK = "the fake Raft reports a full disk"
+HARDENING = "only after the hardening step"
 
 GUARANTEES = {
     "operations are linearizable": {
@@ -24,19 +25,19 @@ GUARANTEES = {
         "client": no(UNTESTED),
         "server": shown("test_leaders_are_killed", "test_own_raft"),
         "power": shown("test_all_are_killed", unseen=AS_A_KILL),
-        "disk": shown("test_disk_is_full", unseen=FULL_DISK),
+        "disk": shown("test_disk_is_full", but=HARDENING, unseen=FULL_DISK),
         "clock": no(NO_CALENDAR),
     },
     "operations complete once a majority is reachable": {
         "loss": shown("test_everything_at_once"),
         "duplication": no(FIRST_COPY),
-        "delay": shown("test_far_servers"),
+        "delay": shown("test_everything_at_once"),
         "partition": shown("test_leaders_of_minorities", unseen=FAKE_RAFT),
         "pause": no(UNTESTED),
         "client": no(UNTESTED),
         "server": shown("test_leaders_are_killed", "test_all_are_killed"),
         "power": shown("test_all_are_killed", unseen=AS_A_KILL),
-        "disk": shown("test_disk_is_full", unseen=FULL_DISK),
+        "disk": shown("test_disk_is_full", but=HARDENING, unseen=FULL_DISK),
         "clock": no(NO_CALENDAR),
     },
     "with request IDs, each append is applied exactly once": {

@@ -37,8 +37,8 @@ def test_a_needless_maybe_fails_one_test(tmp_path):
 
 
 @pytest.mark.lab("replicated")
-@pytest.mark.parametrize(("seconds", "verdict"), [(0.5, Verdict.FAIL), (2, Verdict.PASS)])
-def test_a_server_may_give_up_only_after_a_second(seconds, verdict, tmp_path):
+@pytest.mark.parametrize(("seconds", "verdict"), [(0.02, Verdict.FAIL), (0.11, Verdict.PASS)])
+def test_a_server_may_give_up_only_after_a_tenth_of_a_second(seconds, verdict, tmp_path):
     wait = "await asyncio.wait([future], timeout=_POLL_INTERVAL)"
     give_up = f"if (await asyncio.wait([future], timeout={seconds}))[1]: raise Deposed('late')"
     root = apply(edited("replicated/rsm.py", wait, give_up), SOLUTIONS, tmp_path / "root")
@@ -69,6 +69,6 @@ def test_a_snapshot_may_overwrite_the_keys_one_by_one(tmp_path):
 @pytest.mark.lab("replicated")
 def test_a_timeout_may_grow_slowly(tmp_path):
     slow = edited("replicated/clerk.py", "2 * timeout", "timeout + 0.025")
-    test = suite_of("replicated")["test_far_servers"]
+    test = suite_of("replicated", optional=True)["test_far_servers"]
     outcome = run_on(apply(slow, SOLUTIONS, tmp_path / "root"), test, host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen

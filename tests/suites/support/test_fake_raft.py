@@ -12,7 +12,7 @@ from autograder.base.catalog import REPOSITORY
 from autograder.base.verdict import Verdict
 from autograder.cluster import Cluster
 from autograder.cluster.runner.variants import Test
-from autograder.suites.replicated.harness.group import CLERK, start_group
+from autograder.suites.replicated.harness.group import CLERK, start_core_group, start_group
 from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
 from autograder.suites.support.groups.fake_raft import FAKE_RAFT, start_server
 from autograder.suites.support.groups.simulated_group import SimulatedGroup
@@ -50,12 +50,27 @@ async def a_leader_without_a_majority_steps_down_in_its_term(cluster: Cluster) -
     assert group.leader is None
 
 
+async def by_default_a_leader_steps_down_only_for_a_later_term(cluster: Cluster) -> None:
+    group = await start_core_group(cluster, 3)
+    for _ in range(5):
+        with group.split_off(await group.wait_for_leader()):
+            await asyncio.sleep(0.01)
+        await asyncio.sleep(2)
+    leader = await group.wait_for_leader()
+    await group.crash(*(server for server in group.servers if server is not leader))
+    await asyncio.sleep(2)
+    reports = {event.notification[0] for event in cluster.trace.events if event.kind == "told"}
+    assert "following" in reports
+    assert "resigned" not in reports
+
+
 @pytest.mark.parametrize(
     "test",
     [
         leader_that_crashes_while_replying_is_replaced,
         an_idle_group_causes_no_events,
         a_leader_without_a_majority_steps_down_in_its_term,
+        by_default_a_leader_steps_down_only_for_a_later_term,
     ],
 )
 def test_simulated_group(test: Test) -> None:

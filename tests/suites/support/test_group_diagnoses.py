@@ -25,7 +25,7 @@ SKIPS_LOG = edited(RSM, "place = self._raft.submit(command)", "return self._mach
         (stored("replicated/answered_when_submitted"), "another_command_at_its_index", "1"),
         (stored("replicated/known_by_index"), "another_command_at_its_index", "2"),
         (DROPS_ERRORS, "follower_does_nothing", "5"),
-        (HIDES_ERRORS, "deposed_server_does_not_know", "5"),
+        (HIDES_ERRORS, "follower_does_nothing", "5"),
         (ONE_WAITER, "get_waits_for_its_entry", "1"),
         (SKIPS_LOG, "rules_hold_after_snapshots", "1"),
         (FOLLOWER_SKIPS, "snapshot_takes_the_place_of_all", "Linearizability"),
@@ -109,7 +109,7 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
         (
             stored("replicated/get_forgets_the_client"),
             "next_leader_knows_what_was_answered",
-            '["get", "x1", "", "dan", 2]',
+            "a duplicate of index",
         ),
         (stored("replicated/answers_at_looks"), "pace", "ms between `apply` and the reply"),
         (stored("replicated/deposed_is_no_doubt"), "what_is_a_maybe", "put to n1: Deposed"),
@@ -137,7 +137,8 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
 )
 def test_a_failure_states_the_step_that_preceded_it(mutant, test, fact, tmp_path):
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
-    outcome = run_on(root, suite_of(mutant.lab)[f"test_{test}"], USUAL_SEED, host="inline")
+    function = suite_of(mutant.lab, optional=True)[f"test_{test}"]
+    outcome = run_on(root, function, USUAL_SEED, host="inline")
     assert fact in outcome.seen
 
 

@@ -12,6 +12,7 @@ from autograder.base.verdict import Verdict
 from autograder.cluster.runner.runs import seeds_for
 from autograder.report.diagram_input import Scene
 from autograder.suites.raft.pictures.diagram.timeline import raft_timeline
+from autograder.suites.support.own_layers.own_group import OWN_LOG, start_own_group
 from autograder.suites.support.own_layers.repeats import lower_lab
 from autograder.testing import suite_of
 from tests.helpers import USUAL_SEED, run_on
@@ -137,18 +138,31 @@ def test_a_failure_names_the_layer_at_fault(observed, tmp_path):
         assert outcome.failure.rule is None or outcome.failure.rule.lab == lab
 
 
-def test_a_request_that_waits_forever_on_a_follower_blames_the_rsm(tmp_path):
-    mutant = edited(
-        RSM, 'raise Unavailable("this server is not the leader")', "await asyncio.Future()"
-    )
+SUBMITTER = """import labs.node
+class Server(labs.node.Node):
+    def __init__(self, log): self.log = log(self, None)
+    async def poke(self): self.spawn(self.log.submit("a"))
+"""
+
+
+@pytest.mark.parametrize(("seconds", "is_stuck"), [(5, False), (60, True)])
+def test_a_request_may_wait_on_a_follower_only_for_a_time_limit(seconds, is_stuck, tmp_path):
+    refusal = 'raise Unavailable("this server is not the leader")'
+    mutant = edited(RSM, refusal, f"await asyncio.sleep({seconds}); {refusal}")
+    root = apply(mutant, SOLUTIONS, tmp_path / "root")
+    (root / "shards/submitter.py").write_text(SUBMITTER)
 
     async def test(cluster):
-        await suite_of("shards", optional=True)["test_groups_come_and_go_on_own_layers"](cluster)
+        program = "shards/submitter.py:Server"
+        group = await start_own_group(cluster, program, ["n1", "n2", "n3"], log=OWN_LOG)
+        leader = await group.wait_for_leader()
+        follower = next(server for server in group.servers if server is not leader)
+        await cluster.ask(follower.member, "poke")
         await asyncio.sleep(15)
 
-    outcome = run_on(apply(mutant, SOLUTIONS, tmp_path / "root"), test, USUAL_SEED, host="inline")
-    assert lower_lab(outcome.failure, "shards") == "replicated", outcome.seen
-    assert "although the server was not the leader" in outcome.seen
+    outcome = run_on(root, test, USUAL_SEED, host="inline")
+    assert ("although the server was not the leader" in outcome.seen) is is_stuck, outcome.seen
+    assert lower_lab(outcome.failure, "shards") == ("replicated" if is_stuck else "")
 
 
 def test_a_bug_in_the_top_layer_blames_no_lower_one(tmp_path):

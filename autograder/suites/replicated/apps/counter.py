@@ -14,6 +14,7 @@ from labs.node.messages import encode_json
 Place = load("raft/machine.py:Place")
 Rsm = load("replicated/rsm.py:Rsm")
 _TRIAL_LIMIT = 5.0  # seconds
+_COMMIT_DELAY = 0.001  # seconds
 
 
 class Counter:
@@ -38,8 +39,8 @@ class Counter:
         self._count = int(snapshot)
 
 
-class LoneRaft:
-    """The Raft of a group of one, whose log always needs a snapshot.
+class TrialRaft:
+    """A Raft that commits every command soon, and whose log always needs a snapshot.
 
     Attributes:
         saved: The arguments of the last call of `compact`.
@@ -53,20 +54,24 @@ class LoneRaft:
         self.failed = False
         self._last = 0
 
-    def attach(self, node: Node, machine: Any) -> LoneRaft:
+    def attach(self, node: Node, machine: Any) -> TrialRaft:
         """Return this instance, in the place of a Raft class's constructor."""
         self._machine = machine
         return self
 
     def submit(self, command: Any) -> Any:
-        """Apply a command at once, and return its place."""
+        """Apply a command shortly, and return its place."""
         self._last += 1
         place = Place(self._last, self.term)
+        copy = json.loads(encode_json(command))
+        asyncio.get_running_loop().call_later(_COMMIT_DELAY, self._apply, place, copy)
+        return place
+
+    def _apply(self, place: Any, command: Any) -> None:
         try:
-            self._machine.apply(place, json.loads(encode_json(command)))
+            self._machine.apply(place, command)
         except Exception:
             self.failed = True
-        return place
 
     def compact(self, index: int, snapshot: str) -> None:
         """Record a snapshot."""
@@ -81,7 +86,7 @@ class CounterServer(Node):
 
     async def supports_counter(self) -> bool:
         """Return whether another `Rsm` can run a counter at all, without any fault."""
-        raft = LoneRaft()
+        raft = TrialRaft()
         try:
             rsm = Rsm(self, Counter(), raft.attach, 1)
             async with asyncio.timeout(_TRIAL_LIMIT):

@@ -28,7 +28,6 @@ class FakeGroup(FakeStore):
 
     Attributes:
         leader: The name of the leader, or None if there is none.
-        is_far: Whether the test delays every message.
         silent: The servers that never reply.
         outcomes: Outcomes to force on the next attempts, whichever server receives them.
         attempts: The arrival time and the server of each attempt so far.
@@ -39,7 +38,6 @@ class FakeGroup(FakeStore):
         self.cluster = cluster
         self.servers = [f"n{n + 1}" for n in range(number)]
         self.leader: str | None = self.servers[0]
-        self.is_far = False
         self.silent: set[str] = set()
         self.outcomes: list[Attempt] = []
         self.attempts: list[tuple[float, str]] = []

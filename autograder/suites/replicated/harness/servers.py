@@ -12,6 +12,7 @@ from autograder.suites.support.operations.requests import REPLY_LIMIT, Request
 from autograder.testkit import Cluster
 
 SERVER = "replicated/server.py:KVServer"
+ONCE_SERVER = "replicated/once.py:OnceServer"
 
 
 class ManualGroup:
@@ -45,9 +46,12 @@ class ManualGroup:
         return await request.end()
 
 
-def clerk_request(cluster: Cluster, client: str, server: Server, *args: Any) -> Request:
+def clerk_request(
+    cluster: Cluster, client: str, server: Server, *args: Any, timeout: float = FakeClerk.timeout
+) -> Request:
     """Send a request of the versioned store from a new client, and record it in the history."""
     clerk = FakeClerk(cluster, client, server.member)
+    clerk.timeout = timeout
     name = f"{operation_name(client, *args)} at {server.id}"
     return Request(name, clerk.invoke(*args), lambda: [clerk.last]).between(
         cluster, client, server.id

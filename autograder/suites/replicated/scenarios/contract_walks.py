@@ -8,6 +8,7 @@ from random import Random
 from typing import Any
 
 from autograder.suites.replicated import requirements as req
+from autograder.suites.replicated.harness.group import FAILOVER_LIMIT
 from autograder.suites.replicated.harness.services import KVGroup
 from autograder.suites.support.clerks.cancellation import CANCELABLE
 from autograder.suites.support.clerks.contract import Breach, ClerkContract
@@ -34,12 +35,17 @@ _HARMLESS = {
     Breach.WRONG_REJECTION: req.RIGHT_REJECTION,
     Breach.MAYBE_AFTER_SUCCESS: req.NO_NEEDLESS_MAYBE,
     Breach.MAYBE_WITHOUT_RETRY: req.NO_NEEDLESS_MAYBE,
-    Breach.MAYBE_AFTER_REFUSALS: req.NO_NEEDLESS_MAYBE,
 }
-_ANY_CLERK = ClerkContract(_SERIOUS, deposes=True, max_rate=100)
-EXACT_CLERK = replace(_ANY_CLERK, requirements=_SERIOUS | _HARMLESS)
+_ANY_CLERK = ClerkContract(_SERIOUS, deposes=True, max_rate=100, patience=FAILOVER_LIMIT)
+VERSIONED_CLERK = replace(_ANY_CLERK, requirements=_SERIOUS | _HARMLESS)
+ONCE_CLERK = replace(_ANY_CLERK, store=AppendModel, deduplicates=True)
+
+# For hardening tests:
+EXACT_CLERK = replace(
+    _ANY_CLERK, requirements=_SERIOUS | {Breach.MAYBE_AFTER_REFUSALS: req.REFUSAL_IS_NO_DOUBT}
+)
 SHARED_CLERK = replace(_ANY_CLERK, overlaps=True, cancels=True)
-ONCE_CLERK = replace(_ANY_CLERK, store=AppendModel, deduplicates=True, cancels=True)
+CANCELED_ONCE_CLERK = replace(ONCE_CLERK, cancels=True)
 
 
 class _FailoverWalk(ClerkWalk):

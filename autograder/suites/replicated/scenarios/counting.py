@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from autograder.base.catalog import SUITES
+from autograder.cluster.runner.violation import explained
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.harness.services import (
     MAX_LOG,
@@ -14,6 +15,7 @@ from autograder.suites.replicated.harness.services import (
     RETRY_LIMIT,
     ServiceGroup,
 )
+from autograder.suites.replicated.harness.symptoms import wrong_results_break
 from autograder.suites.support.groups import rsm_requirements as rsm
 from autograder.suites.support.groups.fake_raft import Server, apply_after
 from autograder.suites.support.groups.scripted_group import restart
@@ -23,7 +25,6 @@ from autograder.suites.support.operations.requests import (
     Outcome,
     Request,
     RequestFailed,
-    is_result,
 )
 from autograder.testkit import Cluster, Violation, cases, pairwise
 
@@ -42,7 +43,6 @@ _COMMANDS = {
     "the commands are rejected": ("error", len(PADDING)),
     "each command exceeds max_log": ("count", MAX_LOG + 1),
 }
-_DISKS = {"": False, "the disk is full at first": True}
 
 
 class CounterGroup(ServiceGroup):
@@ -51,15 +51,12 @@ class CounterGroup(ServiceGroup):
     def __init__(self, cluster: Cluster) -> None:
         super().__init__(cluster, _COUNTER, MAX_LOG)
         self._count = 0
-        self._has_restored = False  # whether the current increment is the first after a restore
         cluster.trace.diagnoses.append(self._diagnose)
 
     def _diagnose(self, error: Exception) -> Violation | None:
         if not isinstance(error, RequestFailed):
             return None
-        wrong = req.RESTORES_STATE if self._has_restored else rsm.OWN_RESULT
-        requirement = wrong if is_result(error.outcome) else rsm.REPLIES
-        return requirement.broken(str(error), at_fault=self.leader.id)
+        return explained(error, str(error), at_fault=self.leader.id)
 
     def request(self, server: Server, *args: Any) -> Request:
         """Have a server submit an increment to its `Rsm`."""
@@ -75,7 +72,6 @@ class CounterGroup(ServiceGroup):
         self, command: tuple[str, int], load: tuple[int, int] = (1, 1), after: str = ""
     ) -> None:
         """Execute increments with one of the `_LOADS`, and check their results."""
-        self._has_restored = bool(after)
         (number, at_once), first = load, self._count + 1
         requests = [await self.send(*command) for _ in range(number)]
         for _ in range(0, number - at_once, at_once):
@@ -84,7 +80,8 @@ class CounterGroup(ServiceGroup):
         for count, request in enumerate(requests, first):
             results: dict[str, Outcome] = {"count": f"{count}", "none": OK, "error": MISMATCH}
             because = f"each command must be executed once{after}"
-            await request.expect(results[command[0]], because=because)
+            with wrong_results_break(req.RESTORES_STATE if after else rsm.OWN_RESULT):
+                await request.expect(results[command[0]], because=because)
 
 
 async def _install(group: CounterGroup, *, behind_entries: bool) -> None:
@@ -106,22 +103,20 @@ _RECOVERIES = {
 }
 
 
-async def check_counter(cluster: Cluster) -> None:
+async def check_counter(cluster: Cluster, full_disks: bool = False) -> None:
     """Check the count on a server that continues from a snapshot, however that came about.
 
     An `Rsm` may depend on the student's own state machines, for example on the format of their
-    commands. It is then exempt.
+    commands. It is then exempt. With `full_disks`, each snapshot first fails for lack of space.
     """
     group = CounterGroup(cluster)
     first = await group.add_server()
     if not await cluster.ask(first.member, "supports_counter", type=bool):
         return
     await group.elect(first)
-    for command, load, is_full, recover in cases(
-        cluster, pairwise(_COMMANDS, _LOADS, _DISKS, _RECOVERIES)
-    ):
+    for command, load, recover in cases(cluster, pairwise(_COMMANDS, _LOADS, _RECOVERIES)):
         server, last = group.leader, group.last
-        if is_full:
+        if full_disks:
             await server.order(("fill", True))
             await group.increment(command, (3, 1))
             await server.order(("fill", False))

@@ -8,8 +8,8 @@ from autograder.checkers import KeyValue, VersionedStore
 from autograder.explorer.schedule import KINDS
 from autograder.suites.kv.scenarios.explore import race
 from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.harness.group import CLERK, start_group, start_own
-from autograder.suites.replicated.harness.services import ONCE_SERVER
+from autograder.suites.replicated.harness.group import CLERK, start_core_group, start_own
+from autograder.suites.replicated.harness.servers import ONCE_SERVER
 from autograder.suites.support.clerks.versioned_clerk import OPERATION_TIMEOUT, Clerk
 from autograder.suites.support.groups.group import Group
 from autograder.testkit import Cluster, assert_linearizable, no_faults, scenario, within
@@ -18,13 +18,13 @@ from autograder.testkit import Cluster, assert_linearizable, no_faults, scenario
 @scenario("drop", "delay", "duplicate", "crash", faults=1, never_duplicate=["put"])
 async def two_clerks(cluster: Cluster) -> None:
     """Two clerks each put and get a key on three servers. The history must be linearizable."""
-    await _race_on(await start_group(cluster, 3))
+    await _race_on(await start_core_group(cluster, 3))
 
 
 @scenario("drop", "delay", "duplicate", "crash", faults=1)
 async def once(cluster: Cluster) -> None:
     """Two clerks of step 3 each append to a key on three servers. Each append must be applied once."""
-    group = await start_group(cluster, 3, program=ONCE_SERVER)
+    group = await start_core_group(cluster, 3, program=ONCE_SERVER)
     await group.wait_for_leader()
     first, second = await cluster.clients(2, "replicated/once.py:OnceClerk", servers=group.names)
     appends = (first.invoke("append", "x", "a"), second.invoke("append", "x", "b"))

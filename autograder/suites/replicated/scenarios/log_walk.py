@@ -12,9 +12,8 @@ from dataclasses import dataclass
 from random import Random
 from typing import Any
 
-from autograder.suites.replicated import requirements as req
-from autograder.suites.replicated.harness.services import ServiceGroup
-from autograder.suites.replicated.scenarios.reply_rules import MAX_COMMIT_DELAY
+from autograder.suites.replicated.harness.services import MAX_COMMIT_DELAY, ServiceGroup
+from autograder.suites.replicated.harness.symptoms import expect_result
 from autograder.suites.support.groups.fake_raft import Server, Step, apply_after
 from autograder.suites.support.groups.scripted_group import skip_time
 from autograder.suites.support.operations.requests import (
@@ -23,7 +22,6 @@ from autograder.suites.support.operations.requests import (
     UNAVAILABLE,
     Outcome,
     Request,
-    describe,
     is_result,
 )
 from autograder.suites.support.scenarios.walks import Walk, action
@@ -48,7 +46,7 @@ class _Sent:
     may_fail: bool = False
     may_execute: bool = True
     has_crashed: bool = False
-    may_give_up: bool = False
+    excuses: tuple[Outcome, ...] = ()
 
 
 class LogWalk(Walk):
@@ -56,18 +54,18 @@ class LogWalk(Walk):
 
     Args:
         group: The servers. They need to support snapshots only if it has a `max_log`.
-        exact_reads: Whether to reject a get that sees later entries, although that is linearizable.
-        short_logs: Whether to check the size of the logs. No disk is then ever full.
+        short_logs: Whether to check the size of the logs.
+        full_disks: Whether a disk may be full, which is a hardening input.
     """
 
     def __init__(
-        self, group: ServiceGroup, *, exact_reads: bool = False, short_logs: bool = False
+        self, group: ServiceGroup, *, short_logs: bool = False, full_disks: bool = False
     ) -> None:
         super().__init__(group.cluster)
         self.group = group
         self.states: list[Executed] = [()]
         self.sent: list[Args] = []
-        self._exact_reads, self._short_logs = exact_reads, short_logs
+        self._short_logs, self._full_disks = short_logs, full_disks
         self._open: list[_Sent] = []
         self._full: list[Server] = []
 
@@ -157,7 +155,8 @@ class LogWalk(Walk):
     @action(2)
     async def step_down(self, random: Random) -> None:
         """Have the leader step down, and elect any server."""
-        group, within_term = self.group, random.random() < 0.5
+        group = self.group
+        within_term = group.exact_errors and random.random() < 0.5
         await self._interrupt(random)
         self.log(f"{group.leader.id} steps down{' within its term' * within_term}")
         await group.step_down(*self._updates(group.leader, random), within_term=within_term)
@@ -167,10 +166,15 @@ class LogWalk(Walk):
     @action()
     async def reelect(self, random: Random) -> None:
         """Begin a new term with the same leader, before it can notice the end of the old one."""
+        if not self.group.exact_errors:  # a real election takes long enough for a timer to notice
+            await self.step_down(random)
+            return
         await self._interrupt(random)
         for sent in self._open:  # the server may have queued it, and submit it in the new term
             sent.may_execute = True
-        await self._elect(self.group.leader, random)
+        self.log(f"{self.group.leader.id} is elected in a new term")
+        no_op, skip = random.random() < 0.5, random.random() < 0.5
+        await self.group.elect_at_once(self.group.leader, no_op=no_op, skip=skip)
         if self._open and random.random() < 0.5:  # a retry may fail together with the first attempt
             await self._submit(self._open[-1].args, may_fail=True)
         await self._settle()
@@ -225,7 +229,7 @@ class LogWalk(Walk):
     async def refuse_entry(self, random: Random) -> None:
         """Have a full disk refuse one entry, while another one waits in the log."""
         group = self.group
-        if not group.max_log or group.size == 1 or self._short_logs or self._full:
+        if not self._full_disks or group.size == 1 or self._full:
             return
         await self._settle()
         await self._send(self.draw(random))
@@ -245,7 +249,7 @@ class LogWalk(Walk):
         """Make the leader's disk too full for snapshots, or free all disks."""
         if self._full:
             await self._free_disks()
-        elif self.group.max_log and not self._short_logs:
+        elif self._full_disks:
             self.log(f"the disk of {self.group.leader.id} has no space for snapshots")
             self._full.append(self.group.leader)
             await self.group.leader.order(("fill", True))
@@ -284,6 +288,7 @@ class LogWalk(Walk):
             if group.max_log and group.leader.saved.last <= last:
                 self.log(f"a get of a long key fills {group.leader.id}'s log")
                 await group.read(group.max_log * "k")
+                await group.await_timed_snapshot()
         await follower.order(("follow", group.term), *self._snapshot_for(follower))
         await self._elect(follower, random)
 
@@ -305,7 +310,8 @@ class LogWalk(Walk):
             for _ in range(3):
                 await group.pad()
                 if self._short_logs:
-                    group.check_log_size(group.leader)
+                    await group.check_log_size(group.leader)
+            await group.await_timed_snapshot()
 
     async def _free_disks(self) -> None:
         while self._full:
@@ -355,7 +361,9 @@ class LogWalk(Walk):
         request = await group.send(*args)
         self._open.append(_Sent(args, request, now, len(group.log), may_fail))
         if must_wait:
-            await request.expect_pending("no entry has committed since it arrived")
+            await request.expect_pending(
+                "no entry has committed since it arrived", *group.excuses(now)
+            )
         return request
 
     def _send_in_vain(self, server: Server, args: Args) -> Request:
@@ -367,7 +375,7 @@ class LogWalk(Walk):
 
     async def _settle(self) -> None:
         for sent in self._open:
-            sent.may_give_up = self.cluster.now - sent.time > MAX_COMMIT_DELAY
+            sent.excuses = self.group.excuses(sent.time)
         if self._open[1:]:
             self.log("the waiting entries commit")
         await self.group.finish(*(sent.request for sent in self._open))
@@ -378,14 +386,15 @@ class LogWalk(Walk):
     async def _check(self) -> None:
         """Wait for the open requests, and keep the states that explain their outcomes."""
         batch, self._open = self._open, []
-        wanted = "a reply, because that server is not the leader"
-        await asyncio.gather(*(s.request.end(wanted=wanted) for s in batch if not s.has_crashed))
+        await asyncio.gather(
+            *(self.group.expect_end(s.request) for s in batch if not s.has_crashed)
+        )
         for position, sent in enumerate(batch):
             others = [each.args for each in batch if each is not sent]
             states = await self._explain(sent, others, others[position:])
             self.states = [*dict.fromkeys(states)]
         for server in self.group.servers * self._short_logs:
-            self.group.check_log_size(server)
+            await self.group.check_log_size(server)
 
     async def _explain(self, sent: _Sent, others: list[Args], later: list[Args]) -> list[Executed]:
         """Return the states after a request that agree with its outcome, or fail if none does."""
@@ -398,9 +407,9 @@ class LogWalk(Walk):
             if sent.may_execute or (after == state and self.may_skip_log(args))
         ]
         is_abandoned = self.is_abandoned(args, others)
-        gave_up = sent.may_give_up and outcome == DEPOSED
+        gave_up = outcome in sent.excuses
         if not is_result(outcome) and (sent.may_fail or is_abandoned or gave_up):
-            is_open = outcome != UNAVAILABLE or is_abandoned
+            is_open = outcome != UNAVAILABLE or is_abandoned or not self.group.exact_errors
             return self.states + [after for _, after in effects if is_open]
         if states := [after for reply, after in effects if reply in (outcome, None)]:
             return states
@@ -409,13 +418,7 @@ class LogWalk(Walk):
         if "get" not in args or outcome not in self._later_results(args, later):
             usual = (self.effects(state, args)[0][0] for state in self.states)
             allowed = dict.fromkeys(reply for reply in usual if reply is not None)
-            await request.expect(*allowed, because=_IN_ORDER)
-        if self._exact_reads:
-            raise request.failure(
-                f"ended with {describe(outcome)}, which includes a write that arrived after it",
-                req.READS_AT_ENTRY,
-                files=req.SERVER_FILES,
-            )
+            await expect_result(request, *allowed, because=_IN_ORDER)
         return [after for _, after in effects]
 
     def _later_results(self, get: Args, later: list[Args]) -> set[Outcome | None]:

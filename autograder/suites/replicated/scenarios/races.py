@@ -11,8 +11,9 @@ from collections.abc import Awaitable, Callable, Coroutine
 from functools import partial
 from typing import Any, TypeVar
 
+from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.harness.services import KVGroup
-from autograder.suites.replicated.scenarios.reply_rules import MAX_COMMIT_DELAY
+from autograder.suites.replicated.scenarios.reply_rules import SLOW_COMMIT
 from autograder.suites.support.groups.fake_raft import Server, Step
 from autograder.suites.support.operations.requests import (
     MISSING,
@@ -48,11 +49,11 @@ async def race(
 
 async def _check_put(group: KVGroup, put: Request, key: str, because: str) -> None:
     """Require that a put ends, and that its outcome agrees with the store."""
-    await put.expect_error(OK, because=because)
+    await group.expect_deposed(put, OK, because=because)
     outcome = await put.outcome()
     error = await put.end()
     allowed: list[Outcome] = [("a", 1)] if outcome == OK else [MISSING]
-    if isinstance(error, RPCError) and not error.definite:
+    if isinstance(error, RPCError) and not (error.definite and group.exact_errors):
         allowed.append(("a", 1))
     await group.expect(("get", key), *allowed, because=f"{put.name} ended with {describe(outcome)}")
 
@@ -60,10 +61,10 @@ async def _check_put(group: KVGroup, put: Request, key: str, because: str) -> No
 async def _deposed_at_a_request(group: KVGroup, gap: int) -> None:
     key = group.new_key()
     put = group.request(group.leader, "put", key, "a", 0)
-    await race(group, group.leader, gap, _ARRIVAL, group.step_down(within_term=True))
+    await race(group, group.leader, gap, _ARRIVAL, group.step_down(within_term=group.exact_errors))
     group.replicate()
     because = "the server stepped down as the request arrived"
-    await put.expect_error(because=because)
+    await group.expect_deposed(put, because=because)
     await group.elect(group.leader)
     await _check_put(group, put, key, because)
 
@@ -71,17 +72,20 @@ async def _deposed_at_a_request(group: KVGroup, gap: int) -> None:
 async def _reelected_at_a_request(group: KVGroup, gap: int) -> None:
     key = group.new_key()
     put = group.request(group.leader, "put", key, "a", 0)
-    await race(group, group.leader, gap, _ARRIVAL, group.elect(group.leader))
+    await race(group, group.leader, gap, _ARRIVAL, group.elect_at_once(group.leader))
     await asyncio.wait([put.task], timeout=REPLY_LIMIT / 2)
-    await group.finish(put)  # it may be submitted in the new term
+    with req.DEPOSED_PROMPTLY.checking():
+        await group.finish(put)  # it may be submitted in the new term
     await _check_put(group, put, key, "the server was reelected as the request arrived")
 
 
 async def _commit_at_a_timer(group: KVGroup, gap: int) -> None:
+    began = group.cluster.now
     put = await group.send("put", group.new_key(), "a", 0)
-    await race(group, group.leader, gap, MAX_COMMIT_DELAY, group.commit())
+    await race(group, group.leader, gap, SLOW_COMMIT, group.commit())
     await group.finish(put)
-    await put.expect(OK, because="the server is the leader, and the key did not exist")
+    because = "the server is the leader, and the key did not exist"
+    await put.expect(OK, *group.excuses(began), because=because)
 
 
 async def _commit_as_it_notices(group: KVGroup, gap: int) -> None:
@@ -91,7 +95,7 @@ async def _commit_as_it_notices(group: KVGroup, gap: int) -> None:
     await group.step_down()
     await race(group, group.leader, gap, _POLL, group.catch_up(group.leader))
     because = "the server's entries committed after it stepped down"
-    await put.expect_error(OK, because=because)
+    await group.expect_deposed(put, OK, because=because)
     await group.elect(group.leader)
     await _check_put(group, put, key, because)
 
@@ -101,7 +105,9 @@ async def _request_as_the_last_ends(group: KVGroup, gap: int) -> None:
     await group.do("get", group.new_key())
     put = await race(group, group.leader, gap, _POLL, group.send("put", group.new_key(), "a", 0))
     await group.step_down()
-    await put.expect_error(because="the server stepped down before the entry was committed")
+    await group.expect_deposed(
+        put, because="the server stepped down before the entry was committed"
+    )
     await group.elect(group.leader)
 
 
@@ -119,7 +125,7 @@ async def _snapshot_arrives(group: KVGroup, gap: int, *, knows: bool) -> None:
     await race(group, old, gap, _POLL, old.order(*steps))
     because = "the server has installed a later leader's snapshot"
     for put in (waiting, late):
-        await put.expect_error(because=because)
+        await group.expect_deposed(put, because=because)
     await group.elect(old)
     await _check_put(group, waiting, key, because)
     await group.expect(("get", other), MISSING, because="its put was never committed")
@@ -127,10 +133,13 @@ async def _snapshot_arrives(group: KVGroup, gap: int, *, knows: bool) -> None:
 
 LOG_RACES: dict[str, Race] = {
     "a request arrives, and the leader steps down": _deposed_at_a_request,
-    "a request arrives, and the leader is reelected": _reelected_at_a_request,
     "the server's timers fire, and an entry commits": _commit_at_a_timer,
     "a deposed leader's timers fire, and its entry commits": _commit_as_it_notices,
     "an idle leader's timers fire, and a request arrives": _request_as_the_last_ends,
+}
+# A real election takes long enough for any timer to notice, so this race is a hardening input.
+REELECTION_RACES: dict[str, Race] = {
+    "a request arrives, and the leader is reelected": _reelected_at_a_request,
 }
 SNAPSHOT_RACES: dict[str, Race] = {
     "a request reaches a replaced leader, and a snapshot arrives": partial(

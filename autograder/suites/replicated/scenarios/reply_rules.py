@@ -6,13 +6,14 @@ They work on a group in any state, such as after a restart. Each begins and ends
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
 from typing import Any, NamedTuple
 
-from autograder.suites.replicated.harness.services import KVGroup
+from autograder.suites.replicated import requirements as req
+from autograder.suites.replicated.harness.services import TIMER_PERIOD, KVGroup
+from autograder.suites.replicated.harness.symptoms import wrong_results_break
 from autograder.suites.support.groups.scripted_group import fail_over, pause
 from autograder.suites.support.operations.requests import (
-    DEPOSED,
     MISMATCH,
     MISSING,
     OK,
@@ -25,12 +26,11 @@ from autograder.suites.support.operations.requests import (
 from autograder.suites.support.operations.traffic import HOP
 from autograder.testkit import cases
 
-# Rule 1 lets a server reply with Deposed after 1 s, so only a shorter wait must end with a result.
-MAX_COMMIT_DELAY = 0.9 * REPLY_LIMIT
+SLOW_COMMIT = 0.9  # seconds, after which the leader may have given up
+QUICK_COMMIT = 0.05  # seconds, after which it must still be waiting
 _UNCOMMITTED = "its entry is not committed"
 _IN_ORDER = "that is its result if requests execute in order of arrival"
-_STREAM, _BACKLOG = 24, 300  # requests
-_WITHIN_TERM = {"a later term begins": False, "the leader steps down within its term": True}
+_STREAM, _BACKLOG = 24, 50  # requests
 
 
 class Planned(NamedTuple):
@@ -44,6 +44,24 @@ class Planned(NamedTuple):
         """The outcomes that pass. `rejections_change_nothing` checks the error for an absent key."""
         is_absent = self.args[0] == "put" and self.outcome == MISSING
         return (MISSING, MISMATCH) if is_absent else (self.outcome,)
+
+
+def _allowed(plan: list[Planned], position: int) -> list[Outcome]:
+    """Return a request's allowed outcomes. A get is also linearizable if it sees a concurrent later put."""
+    planned = plan[position]
+    if planned.args[0] != "get":
+        return [*planned.allowed]
+    puts = (each.args for each in plan[position:] if each.outcome == OK)
+    later = [(value, version + 1) for _, key, value, version in puts if key == planned.args[1]]
+    return [planned.outcome, *later]
+
+
+def _step_downs(group: KVGroup) -> Iterable[bool]:
+    """Yield the values of `within_term` to test. Only hardening has a step-down within a term."""
+    if not group.exact_errors:
+        return [False]
+    ways = {"a later term begins": False, "the leader steps down within its term": True}
+    return cases(group.cluster, ways)
 
 
 def every_kind(key: str, absent: str) -> list[Planned]:
@@ -71,51 +89,49 @@ async def wait_for_entries(group: KVGroup, plan: list[Planned], seconds: float) 
     """Send the requests in `plan`, and require that none is answered until its own entry commits.
 
     Older entries are applied while they wait for `seconds`. Each must then get its planned outcome,
-    unless the server has queued them for so long that it may give up.
+    unless it has waited for so long that the server may give up.
     """
-    deadline = group.cluster.now + MAX_COMMIT_DELAY
+    began = group.cluster.now
     requests = []
     for planned in plan:
         requests.append(await group.send(*planned.args))
         await asyncio.sleep(HOP)  # a queued request's entry can end `send` before this one arrives
     await group.catch_up(group.leader)
-    left = deadline - group.cluster.now
-    await asyncio.wait([item.task for item in requests], timeout=min(seconds, max(left, 0)))
-    excused = [DEPOSED] if left < 0 else []
+    await asyncio.wait([item.task for item in requests], timeout=seconds)
     for request in requests:
-        await request.expect_pending(
-            _UNCOMMITTED if request.index else "it is not in the log", *excused
-        )
+        because = _UNCOMMITTED if request.index else "it is not in the log"
+        await request.expect_pending(because, *group.excuses(began))
+    excuses = group.excuses(began)
     await group.finish(*requests)
-    for request, planned in zip(requests, plan, strict=True):
-        await request.expect(*planned.allowed, *excused, because=_IN_ORDER)
+    for position, request in enumerate(requests):
+        await request.expect(*_allowed(plan, position), *excuses, because=_IN_ORDER)
 
 
 async def puts_wait(group: KVGroup) -> None:
     """Check that a put waits for its entry, even if the server's current state would reject it."""
     key = group.new_key()
     first = [Planned(("put", key, "a", 0), OK), Planned(("put", key, "b", 1), OK)]
-    await wait_for_entries(group, first, 0.3)
+    await wait_for_entries(group, first, QUICK_COMMIT)
     second = [Planned(("put", key, "c", 3), MISMATCH), Planned(("put", key, "c", 2), OK)]
-    await wait_for_entries(group, [*second, Planned(("put", key, "d", 3), OK)], 0.1)
+    await wait_for_entries(group, [*second, Planned(("put", key, "d", 3), OK)], QUICK_COMMIT)
 
 
-async def gets_wait(group: KVGroup, seconds: float = 0.3) -> None:
+async def gets_wait(group: KVGroup, seconds: float = QUICK_COMMIT) -> None:
     """Check that a get waits for its entry, even if the key is absent or was just read."""
     key = group.new_key()
     missing, get = Planned(("get", key), MISSING), Planned(("get", key), ("a", 1))
-    await wait_for_entries(group, [missing, Planned(("put", key, "a", 0), OK), get], seconds)
-    await wait_for_entries(group, [get], 0.1)
+    await wait_for_entries(group, [missing, Planned(("put", key, "a", 0), OK), get], QUICK_COMMIT)
+    await wait_for_entries(group, [get], seconds)
 
 
 async def follower_rejects(group: KVGroup) -> None:
     """Check that a former leader rejects every request, and executes none when it is reelected."""
-    for within_term in cases(group.cluster, _WITHIN_TERM):
+    for within_term in _step_downs(group):
         key = await create_key(group)
         await group.step_down(within_term=within_term)
         for planned in every_kind(key, group.new_key()):
             request = group.request(group.leader, *planned.args)
-            await request.expect(UNAVAILABLE, because="that server is not the leader")
+            await group.expect_refusal(request, "that server is not the leader")
         await group.elect(group.leader)
         await group.expect(("get", key), ("a", 1), because="only its first put reached a leader")
 
@@ -129,14 +145,17 @@ async def entries_are_replaced(group: KVGroup) -> None:
 
 
 async def _replace(group: KVGroup, key: str, *plan: tuple[Any, ...]) -> None:
-    old = group.leader
+    old, began = group.leader, group.cluster.now
     waiting = [await group.send(*args) for args in plan]
-    await group.elect(await group.follower(), no_op=False, announce=False)
+    for request in waiting:
+        await request.expect_pending(_UNCOMMITTED, *group.excuses(began))
+    await group.elect_at_once(await group.follower(), no_op=False, announce=False)
     replacing = [await group.send("put", key, "other", 0) for _ in plan]
     group.replicate()
     await old.order(("follow", group.term), *old.catch_up_orders(group.log))
     for request in waiting:
-        await request.expect_error(because="a new leader replaced the uncommitted entries")
+        with wrong_results_break(req.MATCHES_TERM):
+            await group.expect_deposed(request, because="a new leader replaced its entry")
     await group.finish(*replacing)
     await group.elect(old)
     await group.expect(
@@ -145,8 +164,8 @@ async def _replace(group: KVGroup, key: str, *plan: tuple[Any, ...]) -> None:
 
 
 async def leader_is_deposed(group: KVGroup, seconds: float = 0.0) -> None:
-    """Check that waiting requests end with Deposed, and take effect if their entries commit later."""
-    for within_term in cases(group.cluster, _WITHIN_TERM):
+    """Check that waiting requests end with an error, and take effect if their entries commit later."""
+    for within_term in _step_downs(group):
         key = await create_key(group)
         plan = every_kind(key, group.new_key())
         requests = [await group.send(*item.args) for item in plan]
@@ -157,9 +176,10 @@ async def leader_is_deposed(group: KVGroup, seconds: float = 0.0) -> None:
         await group.step_down(within_term=within_term)
         await asyncio.gather(
             *(
-                request.expect_error(
+                group.expect_deposed(
+                    request,
                     because="the server stepped down before it knew whether the entry would commit",
-                    definite=planned.args[0] == "get" or is_queued,
+                    may_commit=planned.args[0] == "put" and not is_queued,
                 )
                 for request, planned in zip(requests, plan, strict=True)
             )
@@ -167,7 +187,7 @@ async def leader_is_deposed(group: KVGroup, seconds: float = 0.0) -> None:
         await group.catch_up(group.leader)
         await group.elect(group.leader)
         values = [("a", 1), ("b", 2)] if is_queued else [("b", 2)]
-        if await requests[1].outcome() == UNAVAILABLE:
+        if group.exact_errors and await requests[1].outcome() == UNAVAILABLE:
             values = [("a", 1)]
         await group.expect(("get", key), *values, because="all entries in the log were committed")
 
@@ -188,13 +208,16 @@ async def deposed_under_load(group: KVGroup) -> None:
     steps = old.catch_up_orders(group.log)
     await group.step_down(*steps[:1])
     replies = asyncio.gather(
-        *(request.expect_error(because="the server has stepped down") for request in waiting)
+        *(
+            group.expect_deposed(request, because="the server has stepped down")
+            for request in waiting
+        )
     )
     for step in steps[1:]:
         await asyncio.wait([replies], timeout=1.1 * REPLY_LIMIT / _STREAM)
         if not replies.done():
             await old.order(step)
-            await group.request(old, "get", "x").expect_error(because="it is not the leader")
+            await group.expect_refusal(group.request(old, "get", "x"), "it is not the leader")
     await replies
     await group.elect(old)
 
@@ -210,22 +233,24 @@ async def deposed_after_an_outage(group: KVGroup) -> None:
     is_absent = not group.uncommitted
     group.replicate()
     await group.step_down()
-    await put.expect_error(because="any entry that it has may still commit", definite=is_absent)
+    because = "any entry that it has may still commit"
+    await group.expect_deposed(put, because=because, may_commit=not is_absent)
     await group.elect(group.leader)
 
 
 async def entries_outlive_the_term(group: KVGroup) -> None:
-    """Check that an entry that commits as the leader steps down is not reported as unexecuted."""
+    """Check that an entry that commits as the leader steps down gets its own result, or an error."""
     key = await create_key(group)
     plan = every_kind(key, group.new_key())[:3]
     requests = [await group.send(*item.args) for item in plan]
     group.replicate()
     await group.step_down(*group.leader.catch_up_orders(group.log))
-    for request, planned in zip(requests, plan, strict=True):
-        await request.expect_error(
-            planned.outcome,
+    for position, request in enumerate(requests):
+        await group.expect_deposed(
+            request,
+            *_allowed(plan, position),
             because="the server's entries committed as it stepped down",
-            definite=planned.args[0] == "get" or request.index is None,
+            may_commit=plan[position].args[0] == "put" and request.index is not None,
         )
     await group.elect(group.leader)
 
@@ -233,23 +258,33 @@ async def entries_outlive_the_term(group: KVGroup) -> None:
 async def leader_is_reelected(group: KVGroup) -> None:
     """Check that a request of an earlier term fails, and does not affect the next one at its index."""
     commits = {
-        "nothing commits after the reelection": False,
+        "a new put waits at the same index": False,
         "a new put commits at the same index": True,
     }
     for at_once in cases(group.cluster, commits):
         key = group.new_key()
         for args in (("put", key, "lost", 0), ("get", key)):
             lost = await group.send(*args)
-            await group.elect(group.leader, no_op=False, skip=args[0] == "put")
+            await group.elect_at_once(group.leader, no_op=False, skip=args[0] == "put")
             new = await group.send("put", group.new_key(), "b", 0)
             if at_once:
                 await group.commit()
-            await lost.expect_error(
-                because="the server has lost leadership since the request arrived",
-                definite=at_once or args[0] == "get",
-            )
+            await lost.ends_within(TIMER_PERIOD)
+            if group.exact_errors:
+                await group.expect_end(lost)
             await group.finish(new)
-            await new.expect(OK, because="the server is the leader, and the key did not exist")
+            # A server that notices the new term only now may fail all of its waiting requests.
+            await new.expect_error(OK, because="its entry has committed, and the key did not exist")
+            if not lost.task.done():  # a server that polls only `leads` has had nothing to notice
+                await group.step_down()
+                await group.expect_end(lost)
+                await group.elect(group.leader)
+            with wrong_results_break(req.MATCHES_TERM):
+                await group.expect_deposed(
+                    lost,
+                    because="the server has lost leadership since the request arrived",
+                    may_commit=not at_once and args[0] == "put",
+                )
         await group.expect(("get", key), MISSING, because="no put of that key was committed")
 
 
@@ -268,7 +303,7 @@ async def each_gets_its_result(group: KVGroup) -> None:
 
 
 async def backlog_commits(group: KVGroup) -> None:
-    """Check that hundreds of requests can wait at once, and commit in one step."""
+    """Check that many requests can wait at once, and commit in one step."""
     group.cluster.injected(f"{_BACKLOG} puts wait in the log")
     puts = await group.send_together([("put", group.new_key(), "a", 0) for _ in range(_BACKLOG)])
     await group.finish(*puts)
@@ -279,9 +314,9 @@ async def backlog_commits(group: KVGroup) -> None:
 async def rejections_change_nothing(group: KVGroup) -> None:
     """Check that a rejected put leaves the store unchanged, on the leader and on its successor."""
     key, absent = await create_key(group), group.new_key()
-    for version in (0, 2, -1):
+    for version in (0, 2):
         await group.expect(("put", key, "b", version), MISMATCH, because="the key has version 1")
-    for version in (1, -1):
+    for version in (1, 2):
         await group.expect(("put", absent, "b", version), MISSING, because="the key does not exist")
     for _ in range(2):
         await group.expect(("get", absent), MISSING, because="its only put was rejected")

@@ -16,9 +16,10 @@ from autograder.suites.support.scenarios.walks import run_walks
 from autograder.suites.support.stores.store_models import TEXTS
 
 _STEPS = 16
-_VALUES = "", "", "a", "0", "null", ' "a":b,|\\\n', "\0\u00e4\U0001f511 ", PADDING, 12 * PADDING
+_PLAIN_VALUES = "", "a", "c", PADDING
+_ODD_VALUES = "", "0", "null", ' "a":b,|\\\n', "\0\u00e4\U0001f511 ", 12 * PADDING
 # Pairs of keys that a careless encoding confuses. Each gets the walk's number.
-_KEYS = (
+_ODD_KEYS = (
     ("k{}", "K{}"),
     ("k{}", "k{} "),
     ("{}", "0{}"),
@@ -29,18 +30,24 @@ _KEYS = (
 
 
 class _StoreWalk(LogWalk):
-    """A walk over two keys and a few values, so that equal requests are common."""
+    """A walk over two keys and a few values, so that equal requests are common.
 
-    def __init__(self, group: ServiceGroup, number: int, **checks: bool) -> None:
-        super().__init__(group, **checks)
+    With `odd_text`, which is a hardening input, these are unusual strings.
+    """
+
+    def __init__(
+        self, group: ServiceGroup, number: int, *, odd_text: bool = False, **options: bool
+    ) -> None:
+        super().__init__(group, **options)
         self._number = number
-        self._keys = [key.format(number) for key in _KEYS[number % len(_KEYS)]]
-        if number == 1:
-            self._keys[0] = ""
-        self._values = ["b", _VALUES[number % len(_VALUES)]]
+        self._odd_text = odd_text
+        keys = _ODD_KEYS[number % len(_ODD_KEYS)] if odd_text else ("k{}", "m{}")
+        self._keys = [key.format(number) for key in keys]
+        values = _ODD_VALUES if odd_text else _PLAIN_VALUES
+        self._values = ["b", values[number % len(values)]]
 
     async def start(self, random: Random) -> None:
-        self._values.append(random.choice(random.choice((_VALUES, TEXTS, [""]))))
+        self._values.append(random.choice(TEXTS if self._odd_text else _PLAIN_VALUES))
 
     def _draw_key(self, random: Random) -> str:
         return self._keys[random.random() < 0.3]
@@ -56,7 +63,7 @@ class _VersionedWalk(_StoreWalk):
         if random.random() < 0.3:
             return "get", key
         *put, version = self.overwrite(("get", key), random)
-        wrong = random.choice((0, version - 1, version + 1, version + 1, version + 2**32))
+        wrong = random.choice((0, max(version - 1, 0), version + 1, version + 1))
         return *put, version if random.random() < 0.7 else wrong
 
     def overwrite(self, args: Args, random: Random) -> Args:
@@ -82,8 +89,8 @@ class _VersionedWalk(_StoreWalk):
 class _OnceWalk(_StoreWalk):
     """A walk of `OnceServer`s, whose clients also resend old requests and abandon unsent ones."""
 
-    def __init__(self, group: ServiceGroup, number: int, **checks: bool) -> None:
-        super().__init__(group, number, **checks)
+    def __init__(self, group: ServiceGroup, number: int, **options: bool) -> None:
+        super().__init__(group, number, **options)
         self._created: list[OnceOperation] = []
 
     def _create(self, client: str, gap: int, type: str, key: str, value: str = "") -> OnceOperation:
@@ -97,7 +104,7 @@ class _OnceWalk(_StoreWalk):
             return random.choice(self._created[-random.choice((1, 3, 100)) :])
         client = random.choice(("ann{}", "ann{}", "ann{}-2", "bob{}")).format(self._number)
         for _ in range(1 + (random.random() < 0.25)):  # the network delays the first of two
-            gap = random.choice((1, 1, 1, 1, 1, 2, 9, 2_000, 2**40))
+            gap = random.choice((1, 1, 1, 1, 1, 2, 9))
             type = random.choice(("append", "append", "put", "get"))
             self._create(client, gap, type, self._draw_key(random), random.choice(self._values))
         return self._created[-1]
@@ -134,7 +141,7 @@ class _OnceWalk(_StoreWalk):
             first = executed.index(args)
             if operation.type == "get":  # it may be executed again
                 return [*((value, executed) for value in reversed(values[first:])), *ignored]
-            return [(OK if operation.type == "put" else values[first], executed)]
+            return [(OK if operation.type == "put" else values[first], executed), *ignored]
         # A server need not remember a get, so only a later write keeps a request from executing.
         if _is_old(args, [each for each in executed if each[2] != "get"]):
             return ignored
@@ -145,7 +152,7 @@ def _is_old(args: Args, others: list[Args]) -> bool:
     return any(client == args[0] and number > args[1] for client, number, *_ in others)
 
 
-async def walk_servers(group: ServiceGroup, walks: int, **checks: bool) -> None:
-    """Run random walks on a group that has a leader. `LogWalk` describes the optional checks."""
+async def walk_servers(group: ServiceGroup, walks: int, **options: bool) -> None:
+    """Run random walks on a group that has a leader. `LogWalk` and `_StoreWalk` describe the options."""
     walk = _OnceWalk if isinstance(group, OnceGroup) else _VersionedWalk
-    await run_walks(group.cluster, lambda number: walk(group, number, **checks), walks, _STEPS)
+    await run_walks(group.cluster, lambda number: walk(group, number, **options), walks, _STEPS)

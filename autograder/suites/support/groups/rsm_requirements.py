@@ -3,7 +3,6 @@
 from autograder.testkit import Kind, Requirement, Rule
 
 LOG = Rule("replicated", "Every request goes through the log", 1)
-FOLLOWER = Rule("replicated", "A server that is not the leader", 3)
 REJECTIONS = Rule("replicated", "Rejections are results", 5)
 SNAPSHOTS = Rule("replicated", "Snapshots", 6)
 
@@ -23,15 +22,6 @@ REPLIES = Requirement(
     LOG,
     Kind.PROGRESS,
     "Once the leader has applied a request's entry, it replies with that command's result or error.",
-)
-FOLLOWER_REPLIES = Requirement(
-    FOLLOWER, Kind.PROGRESS, "A server that is not the leader replies with Unavailable within 1 s."
-)
-UNAVAILABLE_IS_FINAL = Requirement(
-    FOLLOWER,
-    Kind.SAFETY,
-    "A server replies with Unavailable only if the request was not executed and never will be.",
-    "linearizability",
 )
 APPLY_RETURNS = Requirement(
     REJECTIONS,
