@@ -22,6 +22,7 @@ GRADING_SECONDS = 25  # the target that `make bench` checks
 
 LONG = (
     "test_blocking",
+    "test_clerk_keeps_one_name",
     "test_clerk_names_are_unique",
     "test_commit_is_retried",
     "test_conflicting_transactions",
@@ -41,6 +42,7 @@ LONG = (
     "test_majority_is_lost",
     "test_missing_vote_aborts",
     "test_no_blocking",
+    "test_no_needless_messages",
     "test_one_no_aborts",
     "test_only_the_leader_replies",
     "test_own_raft",
@@ -55,4 +57,5 @@ LONG = (
     "test_snapshot_replaces_the_state",
     "test_transactions_are_independent",
     "test_unanimous_yes_commits",
+    "test_unusual_transactions",
 )

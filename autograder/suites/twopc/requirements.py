@@ -108,8 +108,8 @@ REDIRECTS = Requirement(
 ADDRESSES = Requirement(
     PHASE_1,
     Kind.DEVIATION,
-    "The coordinator sends only Prepare, Commit and Abort, with the ID from the Transact, and "
-    "only to the groups that store its keys.",
+    "The coordinator sends only Prepare, Commit and Abort, with the ID from the Transact, and it "
+    "asks only the groups that store its keys to vote.",
 )
 WHOLE_SHARE = Requirement(
     PHASE_1,
@@ -117,8 +117,12 @@ WHOLE_SHARE = Requirement(
     "A Prepare carries exactly its group's checks and writes.",
     "serializability",
 )
-ONLY_SHARE = Requirement(
-    PHASE_1, Kind.DEVIATION, "A Prepare carries only its own group's checks and writes."
+ONLY_SHARE = Requirement(PHASE_1, Kind.DEVIATION, "A Prepare carries only its own group's checks.")
+ONLY_PARTICIPANTS = Requirement(
+    PHASE_1,
+    Kind.DEVIATION,
+    "A group receives only the writes and the decisions that concern its own keys.",
+    clause="Needless messages",
 )
 UNANIMOUS = Requirement(
     PHASE_1,
@@ -132,6 +136,7 @@ JUSTIFIED_ABORT = Requirement(
     Kind.PROGRESS,
     "The coordinator aborts only after a no vote, after 1 s without a vote, or after a crash or "
     "change of leader.",
+    clause="Needless aborts",
 )
 ASKS = Requirement(
     PHASE_1,
@@ -141,7 +146,7 @@ ASKS = Requirement(
 DECIDES = Requirement(
     PHASE_1,
     Kind.PROGRESS,
-    "The coordinator replies with an outcome within 4 s, even if a vote never arrives.",
+    "The coordinator replies with an outcome within 10 s, even if a vote never arrives.",
 )
 FINAL = Requirement(
     ONE_DECISION,
@@ -152,7 +157,7 @@ FINAL = Requirement(
 REPEATS_OUTCOME = Requirement(
     ONE_DECISION,
     Kind.PROGRESS,
-    "A duplicate Transact for a decided transaction gets its outcome within 0.1 s.",
+    "A duplicate Transact for a decided transaction gets its outcome within 1 s.",
 )
 REPLIES_PROMPTLY = Requirement(
     PHASE_2,
@@ -174,7 +179,7 @@ FINAL_AFTER_RESTART = Requirement(
 FINISHES_AFTER_RESTART = Requirement(
     RECOVERY,
     Kind.PROGRESS,
-    "Within 5 s, a restarted coordinator sends each reachable group the decision on every open "
+    "Within 10 s, a restarted coordinator sends each reachable group the decision on every open "
     "transaction, and it answers each Transact (rules 6 to 8 across crashes).",
 )
 FINAL_AFTER_FAILOVER = Requirement(
@@ -186,7 +191,7 @@ FINAL_AFTER_FAILOVER = Requirement(
 FINISHES_AFTER_FAILOVER = Requirement(
     FAILOVER,
     Kind.PROGRESS,
-    "Within 5 s, a new or reelected leader sends each reachable group the decision on every open "
+    "Within 10 s, a new or reelected leader sends each reachable group the decision on every open "
     "transaction, and it answers each Transact (rules 6 to 8 across changes of leader).",
 )
 KEEPS_RUNNING = Requirement(
@@ -201,8 +206,12 @@ UNIQUE_ID = Requirement(
     "Each transaction has its own ID: its clerk's unique name, and an increasing number.",
     "atomicity",
 )
-POSITIVE_NUMBER = Requirement(CLERK, Kind.DEVIATION, "A clerk's transaction numbers are positive.")
-ONE_NAME = Requirement(CLERK, Kind.COST, "A clerk uses one name for all of its transactions.")
+POSITIVE_NUMBER = Requirement(
+    CLERK, Kind.DEVIATION, "A clerk's transaction numbers are positive.", clause="One name"
+)
+ONE_NAME = Requirement(
+    CLERK, Kind.COST, "A clerk uses one name for all of its transactions.", clause="One name"
+)
 SAME_TRANSACT = Requirement(
     CLERK,
     Kind.SAFETY,
@@ -225,12 +234,12 @@ TRUE_VALUE = Requirement(
 RETRIES = Requirement(
     CLERK,
     Kind.PROGRESS,
-    "A clerk never gives up, and returns within 3 s once a reply is available.",
+    "A clerk never gives up, and returns within 10 s once a reply is available.",
 )
 ROUTES = Requirement(
     CLERK, Kind.PROGRESS, "A clerk sends Get to the key's group, and Transact to the coordinator."
 )
-RATE = Requirement(CLERK, Kind.COST, "A waiting clerk sends at most 100 requests per second.")
+RATE = Requirement(CLERK, Kind.COST, "A waiting clerk sends at most 500 requests per second.")
 
 # ---- any program ---------------------------------------------------------------------------------
 
@@ -239,6 +248,7 @@ BOUNDED = Requirement(
     BOUNDED_STATE,
     Kind.COST,
     "Finished transactions leave only one record per client in a snapshot.",
+    clause="One record",
 )
 BLOCKS = Requirement(
     RECOVERY,

@@ -26,6 +26,7 @@ from autograder.testkit import (
     Violation,
     cases,
     enforces,
+    hardening,
     pairwise,
     points,
     rules,
@@ -33,8 +34,8 @@ from autograder.testkit import (
 )
 from labs.node import RPCError, TransactionConflict, Unavailable
 
-_RETURN_LIMIT = 3.0  # seconds (rule 9)
-_MAX_RATE = 100  # requests per second (rule 9)
+_RETURN_LIMIT = 10.0  # seconds (rule 9)
+_MAX_RATE = 500  # requests per second (rule 9)
 _OUTCOMES = {"the transaction commits": True, "the transaction aborts": False}
 _REPLICAS = 3
 
@@ -48,20 +49,21 @@ class _Servers:
         last_request: The time at which a clerk last sent a request.
     """
 
-    def __init__(self, cluster: Cluster, replicas: int = 1) -> None:
+    def __init__(self, cluster: Cluster, replicas: int = 1, *, is_strict: bool = False) -> None:
         self.commits = True
         self.is_locked = False
         self.entry = "10", 3
         self.leader = 1
         self.last_request = 0.0
         self.cluster = cluster
-        self.monitor = Monitor(cluster, clerks_only=True, lenient=True)
+        self.monitor = Monitor(cluster, clerks_only=True, lenient=not is_strict)
+        self._is_strict = is_strict
         self._ledger = self.monitor.ledger
         self._first_event = 0  # of the current call
         self._result = ""  # of the latest commit
         self._arrivals: list[float] = []
         self._was_stalled = False  # during the current call
-        self._names: dict[tuple[Session, int], str] = {}  # by clerk and incarnation of its node
+        self._owners: dict[str, tuple[Session, int]] = {}  # each name's clerk, and its incarnation
         cluster.trace.watchers.append(self._on_event)
         cluster.trace.diagnoses.append(self._with_requests)
         for group in (COORDINATOR, *GROUPS):
@@ -147,37 +149,36 @@ class _Servers:
             has_outcome = isinstance(error, TransactionConflict)
         previous, self._result = self._result, result
         sent = [*self._ledger.transactions.values()][before:]
-        if sent or checks or writes:  # an empty transaction may commit without the coordinator
-            arguments = f"the checks {checks} and the writes {writes}"
-            observed = (
-                f"reused an ID after a commit that {previous},"
-                if self.last_request > began
-                else "sent no Transact"
+        arguments = f"the checks {checks} and the writes {writes}"
+        observed = (
+            f"reused an ID after a commit that {previous},"
+            if self.last_request > began
+            else "sent no Transact"
+        )
+        if not sent:
+            unsent = req.SAME_TRANSACT if result == "returned" else req.RETRIES
+            broken = req.UNIQUE_ID if self.last_request > began else unsent
+            raise broken.broken(
+                f"{clerk}'s commit with {arguments} {observed} and {result}; expected a Transact "
+                "with a new ID for each call",
+                at_fault=clerk.id,
+                rejected=clerk.last,
             )
-            if not sent:
-                unsent = req.SAME_TRANSACT if result == "returned" else req.RETRIES
-                broken = req.UNIQUE_ID if self.last_request > began else unsent
-                raise broken.broken(
-                    f"{clerk}'s commit with {arguments} {observed} and {result}; expected a Transact "
-                    "with a new ID for each call",
-                    at_fault=clerk.id,
-                    rejected=clerk.last,
-                )
-            if len(sent) != 1:
-                raise req.SAME_TRANSACT.broken(
-                    f"{clerk}'s commit sent Transact with {len(sent)} new IDs; expected one ID, which "
-                    "all of its retries share",
-                    at_fault=clerk.id,
-                    rejected=clerk.last,
-                )
-            if (sent[0].checks, sent[0].writes) != (checks, writes):
-                raise req.SAME_TRANSACT.broken(
-                    f"{clerk} sent {sent[0]} with the checks {short(sent[0].checks)} and the writes "
-                    f"{short(sent[0].writes)}; expected the arguments of commit, {arguments}",
-                    at_fault=clerk.id,
-                    rejected=clerk.last,
-                )
-            self._check_name(clerk, sent[0].client)
+        if len(sent) != 1:
+            raise req.SAME_TRANSACT.broken(
+                f"{clerk}'s commit sent Transact with {len(sent)} new IDs; expected one ID, which "
+                "all of its retries share",
+                at_fault=clerk.id,
+                rejected=clerk.last,
+            )
+        if (sent[0].checks, sent[0].writes) != (checks, writes):
+            raise req.SAME_TRANSACT.broken(
+                f"{clerk} sent {sent[0]} with the checks {short(sent[0].checks)} and the writes "
+                f"{short(sent[0].writes)}; expected the arguments of commit, {arguments}",
+                at_fault=clerk.id,
+                rejected=clerk.last,
+            )
+        self._check_name(clerk, sent[0].client)
         expected = "returned" if self.commits else f"raised {error_name(TransactionConflict.code)}"
         if result != expected:
             raise (req.TRUE_OUTCOME if has_outcome else req.RETRIES).broken(
@@ -188,15 +189,14 @@ class _Servers:
 
     def _check_name(self, clerk: Session, name: str) -> None:
         instance = clerk, clerk.member.starts
-        for other, known in self._names.items():
-            if other != instance and known == name:
-                raise req.UNIQUE_ID.broken(
-                    f"{clerk} used the name {short(name)}, as {other[0]} did before; expected a unique "
-                    "name, even among the clerks of one node and after a restart",
-                    at_fault=clerk.id,
-                )
-        first = self._names.setdefault(instance, name)
-        if name != first:
+        if (owner := self._owners.setdefault(name, instance)) != instance:
+            raise req.UNIQUE_ID.broken(
+                f"{clerk} used the name {short(name)}, as {owner[0]} did before; expected a unique "
+                "name, even among the clerks of one node and after a restart",
+                at_fault=clerk.id,
+            )
+        first = next(each for each, owner in self._owners.items() if owner == instance)
+        if self._is_strict and name != first:
             raise req.ONE_NAME.broken(
                 f"{clerk} used the name {short(first)} and then {short(name)}; expected one name with "
                 "increasing numbers, because the servers keep a record for each name",
@@ -233,7 +233,9 @@ class _Servers:
 async def _returns(call: Any, name: str) -> None:
     with req.RETRIES.checking():
         await within(
-            _RETURN_LIMIT + SLACK, call, f"{name} returns within 3 s once it can get a reply"
+            _RETURN_LIMIT + SLACK,
+            call,
+            f"{name} returns within {_RETURN_LIMIT:g} s once it can get a reply",
         )
 
 
@@ -243,16 +245,15 @@ async def test_get_and_commit(cluster: Cluster) -> None:
     """The clerk reads each key from its group, and reports the outcome of each transaction."""
     servers = _Servers(cluster, _REPLICAS)
     [clerk] = await start_clerks(cluster, 1, _REPLICAS, _REPLICAS)
-    for servers.entry in ("", 0), ("", 1), ("10", 2), ("10", 3):
-        for key in ("alice", "bob", "zoe", ""):
+    for servers.entry in ("", 0), ("5", 1), ("10", 2), ("10", 3):
+        for key in ("alice", "bob", "zoe"):
             await _returns(servers.get(clerk, key), "get")
         servers.leader = servers.leader % _REPLICAS + 1
     transactions: dict[str, tuple[dict[str, int], dict[str, str]]] = {
-        "the transaction reads and writes": ({"alice": 3, "zoe": 0}, {"alice": "1", "bob": ""}),
+        "the transaction reads and writes": ({"alice": 3, "zoe": 0}, {"alice": "1", "bob": "2"}),
         "the transaction writes the value that it has read": ({"alice": 3}, {"alice": "10"}),
         "the transaction reads nothing": ({}, {"bob": "2"}),
         "the transaction writes nothing": ({"alice": 3, "zoe": 2}, {}),
-        "the transaction only reads one key": ({"alice": 3}, {}),
     }
     for checks, writes in cases(cluster, transactions):
         for servers.commits in (True, False, False, True):
@@ -265,7 +266,6 @@ async def test_get_and_commit(cluster: Cluster) -> None:
         for key in writes:  # another client has overwritten it
             await _returns(servers.get(clerk, key), "get")
         servers.leader = servers.leader % _REPLICAS + 1
-    await _returns(servers.commit(clerk, {}, {}), "commit")
 
 
 @points(1)
@@ -298,7 +298,7 @@ async def test_commit_is_retried(cluster: Cluster) -> None:
     writes = {"": {"bob": "20"}, "the transaction writes nothing": {}}
     for servers.commits, lost, values in cases(cluster, pairwise(_OUTCOMES, losses, writes)):
         with lose(cluster, COORDINATOR, lost):
-            call = asyncio.ensure_future(servers.commit(clerk, {"alice": 3}, values))
+            call = asyncio.ensure_future(servers.commit(clerk, {"alice": 3, "zoe": 2}, values))
             await servers.must_retry(call, "commit", 6)
         await _returns(call, "commit")
     for servers.commits in cases(cluster, {"the reply is lost for an hour": True}):
@@ -311,11 +311,18 @@ async def test_commit_is_retried(cluster: Cluster) -> None:
 @points(1)
 @enforces(9)
 async def test_clerk_names_are_unique(cluster: Cluster) -> None:
-    """Transactions have different IDs with positive numbers, even if clerks share a node or restart."""
+    """Transactions have different IDs, even if clerks share a node or restart."""
     servers, clerks = _Servers(cluster), await start_clerks(cluster, 4)
     for life in ("before", "after"):
         for clerk in clerks:
             await _returns(servers.commit(clerk, {}, {"alice": f"{clerk} {life}"}), "commit")
         await cluster.restart(clerks[0].member)
-    if servers.monitor.clerk_deviation:
-        raise servers.monitor.clerk_deviation
+
+
+@hardening(1)
+@enforces(9)
+async def test_clerk_keeps_one_name(cluster: Cluster) -> None:
+    """A clerk uses one name for all of its transactions, and positive numbers."""
+    servers, [clerk] = _Servers(cluster, is_strict=True), await start_clerks(cluster, 1)
+    for servers.commits in (True, False, True):
+        await _returns(servers.commit(clerk, {}, {"alice": "10"}), "commit")

@@ -11,9 +11,8 @@ from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.operations.requests import DEPOSED
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.checks.coordinator_monitor import RELEASE_LIMIT, SLACK
-from autograder.suites.twopc.checks.deviations import Stage
 from autograder.suites.twopc.checks.ledger import DECISIONS, Transaction, focus
-from autograder.suites.twopc.harness.nodes import in_time, keeps_sending, lose, wait_an_hour
+from autograder.suites.twopc.harness.nodes import keeps_sending, lose, wait_an_hour
 from autograder.suites.twopc.harness.scripted_peers import (
     OUTCOMES,
     PROMPT,
@@ -23,6 +22,7 @@ from autograder.suites.twopc.harness.scripted_peers import (
     Shape,
     start,
 )
+from autograder.suites.twopc.scenarios.backlog import recover_backlog, restart_from_snapshot
 from autograder.testkit import (
     GAPS,
     Cluster,
@@ -30,6 +30,7 @@ from autograder.testkit import (
     Message,
     cases,
     enforces,
+    hardening,
     pairwise,
     points,
     rules,
@@ -39,6 +40,7 @@ _ACKNOWLEDGMENTS = "commit_ok", "abort_ok"
 _EVERYWHERE = {"alice": "1", "bob": "2", "zoe": "3"}
 _ALL = Shape("", "ABZ")
 _REPLICAS = 3
+_RESTART = "the coordinator restarts from a snapshot"
 _CROWD, _WAITING = 110, 35  # clients that finish a transaction, and clients that wait for a group
 
 
@@ -53,22 +55,17 @@ async def test_unanimous_yes_commits(cluster: Cluster) -> None:
     peers = await start(cluster, replicas=_REPLICAS)
     shapes: dict[str, tuple[dict[str, int], dict[str, str]]] = {
         "one group": ({"alice": 1}, {"alice": "10"}),
-        "two groups": ({"alice": 1, "bob": 2}, {"alice": "10", "bob": "20", "carol": ""}),
+        "two groups": ({"alice": 1, "bob": 2}, {"alice": "10", "bob": "20", "carol": "5"}),
         "three groups and no reads": ({}, _EVERYWHERE),
-        "one group is only read": ({"zoe": 0}, {"": "10"}),
+        "one group is only read": ({"zoe": 0}, {"alice": "10"}),
         "no writes": ({"alice": 3, "zoe": 0}, {}),
-        "no keys": ({}, {}),
         "one key is only read": ({"bob": 0}, {}),
-        "unusual keys and values": ({"": 0, "Bob": 1}, {"": "", 'b/1 "é"\n': "", "é": "0"}),
     }
     for checks, writes in cases(cluster, shapes):
         first = peers.new(checks=checks, writes=writes)
         await peers.run(first)
         peers.leader = peers.leader % _REPLICAS + 1
         await peers.run(peers.new(checks=checks, writes=writes, after=first))
-    twins = [peers.with_id(*id, {}, _EVERYWHERE) for id in (("d1", 11), ("d11", 1))]
-    await asyncio.gather(*map(peers.run, twins))  # without a separator, their IDs would be equal
-    await peers.deviations.report(Stage.COMMIT)
 
 
 @points(2)
@@ -83,13 +80,10 @@ async def test_one_no_aborts(cluster: Cluster) -> None:
             await peers.run(peers.new(no, shape=shape))
 
 
-@points(2)
+@points(3)
 @enforces(6, 8)
 async def test_missing_vote_aborts(cluster: Cluster) -> None:
-    """If a vote never arrives, the transaction aborts, and the silent group receives the abort later.
-
-    An abort, whatever its reason, goes only to the groups that store the transaction's keys.
-    """
+    """If a vote never arrives, the transaction aborts, and the silent group receives the abort later."""
     peers = await start(cluster)
     silences = pairwise(
         {"A is silent": "A", "B is silent": "B", "every group is silent": "ABZ"},
@@ -112,14 +106,13 @@ async def test_missing_vote_aborts(cluster: Cluster) -> None:
                 await peers.monitor.must_release("Transact", REPLY_LIMIT + RELEASE_LIMIT, silent)
             await asyncio.sleep(1.2)
         await peers.monitor.must_release("every group became reachable again")
-    await peers.deviations.report(Stage.ABORT)
 
 
-@points(1)
+@hardening(1)
 @enforces(6)
 async def test_slow_vote_is_awaited(cluster: Cluster) -> None:
-    """A transaction is not aborted while its votes are less than a second late."""
-    peers = await start(cluster)
+    """A transaction is not aborted while its votes are less than a second late, even during recovery."""
+    peers = await start(cluster, is_strict=True)
     slow: list[Transaction] = []
     with peers.delay_votes(slow):
         for _ in cluster.rounds(4):  # some of them meet the coordinator's periodic recovery
@@ -135,6 +128,7 @@ async def test_slow_vote_is_awaited(cluster: Cluster) -> None:
     await _no_after_commit(peers, peers.new())
     await asyncio.sleep(PROMPT)
     await peers.monitor.must_release("the last fault")
+    await recover_backlog(peers, restart_from_snapshot, _RESTART, "Z")
 
 
 @points(2)
@@ -159,9 +153,9 @@ async def test_decision_is_resent(cluster: Cluster) -> None:
         with lose(cluster, "A", *DECISIONS):
             both = [peers.new(no) for no in OUTCOMES.values()]
             await _decide_without_a(peers, both)
-            await _must_resend(peers, both, 12)
+            await _must_resend(peers, both, 24)
             await wait_an_hour(cluster, peers.coordinator.servers[0].member, steps=450)
-            await _must_resend(peers, both, 8)
+            await _must_resend(peers, both, 12)
         await peers.monitor.must_release("A became reachable again")
 
 
@@ -213,15 +207,9 @@ async def test_duplicate_transact(cluster: Cluster) -> None:
         with lose(cluster, "B", "prepare", *DECISIONS):  # the reply needs no group
             await peers.outcome(transaction, PROMPT)
         await _duplicate_earlier(peers, transaction, "" if no else "B")
-    for no, shape in cases(
-        cluster, pairwise(OUTCOMES, SHAPES | {"the transaction has no keys": Shape("", "")})
-    ):
+    for no, shape in cases(cluster, pairwise(OUTCOMES, SHAPES)):
         await peers.run(transaction := peers.new(no, shape=shape))
-        with (
-            req.REPEATS_OUTCOME.checking(details=focus(transaction)),
-            in_time(cluster, f"the reply to a duplicate Transact for the decided {transaction}"),
-        ):
-            await peers.outcome(transaction, PROMPT)
+        await peers.outcome(transaction, PROMPT)
     for _ in cases(cluster, {"the client's previous transaction is still open": None}):
         with lose(cluster, "Z", *DECISIONS):
             for no in OUTCOMES.values():
@@ -235,7 +223,7 @@ async def test_duplicate_transact(cluster: Cluster) -> None:
         old = [peers.new(no) for no in OUTCOMES.values()]
         await asyncio.gather(*map(peers.run, old))
         for _ in cluster.rounds(_CROWD // 10):
-            crowd = [peers.new(shape=Shape("", "")) for _ in range(10)]
+            crowd = [peers.new(shape=Shape("", "Z")) for _ in range(10)]
             await asyncio.gather(*(peers.outcome(each, PROMPT) for each in crowd))
         await peers.monitor.must_release("the last reply")
         await wait_an_hour(cluster, peers.coordinator.servers[0].member)
@@ -393,3 +381,35 @@ async def test_transactions_are_independent(cluster: Cluster) -> None:
                 await cluster.until(lambda: not latest.waiting, PROMPT + SLACK, what)  # noqa: B023
             await asyncio.sleep(0.6)
     await peers.monitor.must_release("B became reachable again")
+
+
+@hardening(1)
+@enforces(6)
+async def test_no_needless_messages(cluster: Cluster) -> None:
+    """A group receives only the writes and decisions that concern its keys, even during recovery."""
+    peers = await start(cluster, is_strict=True)
+    for no, shape in cases(cluster, pairwise(OUTCOMES, SHAPES)):
+        await peers.run(transaction := peers.new(no, shape=shape))
+        await peers.outcome(transaction, PROMPT)
+    for _ in cases(cluster, {"B's vote is lost": None}):
+        with lose(cluster, "B", "prepare_ok"):
+            await peers.outcome(peers.new(), REPLY_LIMIT)
+        await peers.monitor.must_release("the reply to the client")
+    await recover_backlog(peers, restart_from_snapshot, _RESTART, "Z")
+    await peers.run(peers.new())
+
+
+@hardening(1)
+@enforces(6, 7)
+async def test_unusual_transactions(cluster: Cluster) -> None:
+    """A transaction commits even if it has no keys, unusual strings, or an ID that resembles another."""
+    peers = await start(cluster)
+    shapes: dict[str, tuple[dict[str, int], dict[str, str]]] = {
+        "no keys": ({}, {}),
+        "unusual keys and values": ({"": 0, "Bob": 1}, {"": "", 'b/1 "é"\n': "", "é": "0"}),
+    }
+    for checks, writes in cases(cluster, shapes):
+        await peers.run(transaction := peers.new(checks=checks, writes=writes))
+        await peers.outcome(transaction, PROMPT)
+    twins = [peers.with_id(*id, {}, _EVERYWHERE) for id in (("d1", 11), ("d11", 1))]
+    await asyncio.gather(*map(peers.run, twins))  # without a separator, their IDs would be equal

@@ -1,4 +1,4 @@
-"""Step 3: crashes of a single coordinator and of participants, blocking, and bounded state."""
+"""Step 3: crashes of a single coordinator and of participants, and blocking."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ from functools import partial
 from autograder.suites.support.own_layers.repeats import on_own_layers
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.checks.coordinator_monitor import RELEASE_LIMIT
-from autograder.suites.twopc.checks.deviations import Stage
 from autograder.suites.twopc.checks.ledger import DECISIONS, Transaction
 from autograder.suites.twopc.harness import scripted_coordinator, scripted_peers
 from autograder.suites.twopc.harness.deployment import deploy
@@ -33,15 +32,15 @@ from autograder.suites.twopc.scenarios.whole_store import (
     must_block,
     strand_transaction,
 )
-from autograder.testkit import Cluster, cases, enforces, points
+from autograder.testkit import Cluster, cases, enforces, hardening, points
 
 _OUTAGE = 20.0  # seconds
-_WARM_UP, _TRANSACTIONS, _MAX_GROWTH = 10, 100, 200  # the last two are in rule 11
+_WARM_UP, _TRANSACTIONS, _MAX_GROWTH = 10, 100, 200  # the handout states the last two
 # With IDs this long, a record that is kept for every fifth transaction exceeds the limit.
 _CLIENT, _FIRST_NUMBER = "p1-0123456789abcdef", 10**15
 
 
-@points(4)
+@points(5)
 @enforces(7, 10)
 async def test_recovery(cluster: Cluster) -> None:
     """Wherever the coordinator crashes, the groups and the retrying client get the same decision."""
@@ -51,7 +50,7 @@ async def test_recovery(cluster: Cluster) -> None:
     await silence_after_restart(peers, client_retries=True)
 
 
-@points(4)
+@points(5)
 @enforces(8, 10)
 async def test_recovery_without_client(cluster: Cluster) -> None:
     """A restarted coordinator finishes its open transactions, even if their clients never retry."""
@@ -67,20 +66,16 @@ async def test_recovery_without_client(cluster: Cluster) -> None:
 
 
 @points(3)
-@enforces(6, 7, 8, 10)
+@enforces(7, 8, 10)
 async def test_coordinator_snapshots(cluster: Cluster) -> None:
-    """A coordinator that restarts from a snapshot knows its open transactions and its past outcomes.
-
-    After a restart, it still contacts each group only about that group's keys.
-    """
+    """A coordinator that restarts from a snapshot knows its open transactions and its past outcomes."""
     peers = await scripted_peers.start(cluster)
     await recover_backlog(
         peers, restart_from_snapshot, "the coordinator restarts from a snapshot", "Z"
     )
-    await peers.deviations.report(Stage.RECOVERY)
 
 
-@points(3)
+@points(4)
 @enforces(3, 10)
 async def test_blocking(cluster: Cluster) -> None:
     """While a single coordinator is down, prepared keys stay locked. Its restart releases them."""
@@ -97,7 +92,7 @@ async def test_blocking(cluster: Cluster) -> None:
     await store.check()
 
 
-@points(3)
+@points(4)
 @enforces(3, 5, 8)
 async def test_participant_crashes(cluster: Cluster) -> None:
     """A participant that crashes after its yes vote applies the commit once it is back."""
@@ -126,7 +121,7 @@ async def test_random_crashes(cluster: Cluster) -> None:
     await store.check()
 
 
-@points(2)
+@hardening(2)
 @enforces(11)
 async def test_participant_state_is_bounded(cluster: Cluster) -> None:
     """A participant's snapshot does not grow with the number of finished transactions."""
@@ -159,7 +154,7 @@ async def _send_to_participant(tc: ScriptedCoordinator, numbers: range) -> None:
             await send(transaction)
 
 
-@points(2)
+@hardening(2)
 @enforces(11)
 async def test_coordinator_state_is_bounded(cluster: Cluster) -> None:
     """The coordinator's snapshot does not grow with the number of finished transactions."""

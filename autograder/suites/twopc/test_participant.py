@@ -23,8 +23,8 @@ from autograder.suites.twopc.harness.scripted_coordinator import (
     request,
     start,
 )
-from autograder.suites.twopc.scenarios.interleaving import Interleaving
-from autograder.testkit import GAPS, Cluster, cases, enforces, points, variants
+from autograder.suites.twopc.scenarios.interleaving import UNUSUAL, Interleaving
+from autograder.testkit import GAPS, Cluster, cases, enforces, hardening, points, variants
 from labs.node import RPCError
 
 _DECISIONS = {"the decision is Commit": True, "the decision is Abort": False}
@@ -40,9 +40,9 @@ _NO_CRASH = next(iter(FAULTS.values()))
 async def test_commit_applies_writes(cluster: Cluster, fault: Fault) -> None:
     """A commit applies all of a transaction's writes, increments their versions and releases its locks."""
     tc = await start(cluster, fault)
-    read, keys = tc.key(), [tc.key(), "", 'a/1 "é"\n']
+    read, keys = tc.key(), [tc.key(), tc.key()]
     await tc.must_get(keys[0], NEVER_WRITTEN, "it was never written")
-    for version, value in enumerate(["10", "10", ""]):
+    for version, value in enumerate(["10", "10", "20"]):
         writer = await tc.prepared({read: 0, keys[0]: version}, dict.fromkeys(keys, value))
         await tc.interrupt()
         await tc.commit(writer)
@@ -403,3 +403,12 @@ async def test_snapshot_replaces_the_state(cluster: Cluster) -> None:
             await tc.abort(new)
         await tc.prepare(new)
         await tc.must_hold_no_locks(new, "was aborted")
+
+
+@hardening(1)
+@enforces(1, 2, 3, 4, 5)
+@variants(fault=FAULTS)
+async def test_participant_keeps_any_string(cluster: Cluster, fault: Fault) -> None:
+    """Votes and values are right for empty and similar keys, values and names of clients."""
+    script = Interleaving(await start(cluster, fault), [*FAULTS.values()].index(fault), UNUSUAL)
+    await script.run(cluster.rounds(2))

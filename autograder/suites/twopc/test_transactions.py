@@ -20,8 +20,7 @@ ResultT = TypeVar("ResultT")
 
 _ACCOUNTS = ["alice", "bob", "zoe"]
 _BANK_LIMIT = 600.0  # seconds for all of a client's transfers, including their retries
-# Seconds between two transactions. The rules allow 7 for an outcome, 5 for its release and 3 for each of
-# three gets, and the bank pauses for 2.
+# Seconds between two transactions without faults: enough for a slow release and a get that backs off.
 _STALL_LIMIT = 25.0
 _CHECK_INTERVAL = 3.0  # seconds
 

@@ -58,7 +58,6 @@ def test_a_split_decision_is_named() -> None:
         ("late_abort_lowers_number", "test_late_prepare", r"Abort (T\d+), Abort T\d+, Prepare \1 "),
         ("snapshot_omits_open", "test_coordinator_snapshots", r"crashed, restored a snapshot"),
         ("timeout_is_abort", "test_commit_is_retried", r"requests to TC1, and got no reply"),
-        ("single_read_is_not_validated", "test_get_and_commit", r"sent no Transact and returned"),
     ],
 )
 def test_a_failure_names_the_first_wrong_event(mutant, test, seen, tmp_path) -> None:
@@ -85,14 +84,6 @@ def test_a_harmless_deviation_passes_another_test(mutant, tmp_path) -> None:
     assert outcome.verdict is Verdict.PASS
 
 
-def test_a_deviation_is_only_a_finding_in_a_test_of_another_rule(tmp_path) -> None:
-    recipe = mutants.read(mutants.HERE / "twopc" / "overruled_handler_aborts_elsewhere.toml")
-    root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
-    outcome = run_test(suite_of("twopc")["test_first_decision_wins"], root, host="inline")
-    assert outcome.is_excused
-    assert [finding.failure.rule.number for finding in outcome.findings] == [6]
-
-
 @pytest.mark.parametrize(
     ("mutant", "seen"), [("lazy", "20 times in a row"), ("every_reply_is_late", "no client sent")]
 )
@@ -111,15 +102,15 @@ def test_the_suite_places_keys_as_the_provided_config_does() -> None:
 
 
 @pytest.mark.parametrize(
-    ("mutant", "test", "rule", "file"),
+    ("mutant", "test", "file"),
     [
-        ("retry_has_new_number", "test_each_message_is_lost", 9, "clerk.py"),
-        ("unknown_abort_fails", "test_each_message_is_lost", 4, "participant.py"),
-        ("no_recovery", "test_blocking", 10, "coordinator.py"),
+        ("retry_has_new_number", "test_each_message_is_lost", "clerk.py"),
+        ("unknown_abort_fails", "test_each_message_is_lost", "participant.py"),
+        ("no_recovery", "test_blocking", "coordinator.py"),
     ],
 )
-def test_a_failure_of_the_whole_store_names_its_cause(mutant, test, rule, file, tmp_path) -> None:
+def test_a_failure_of_the_whole_store_names_the_program(mutant, test, file, tmp_path) -> None:
     recipe = mutants.read(mutants.HERE / "twopc" / f"{mutant}.toml")
     root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
     failure = run_test(suite_of("twopc")[test], root, host="inline").failure
-    assert (failure.rule.number, failure.files) == (rule, (f"twopc/{file}",))
+    assert failure.files == (f"twopc/{file}",)

@@ -5,8 +5,8 @@ isolation anomaly, and it would pass a store that aborts everything or never rel
 `participant_monitor.py` checks the participants.
 
 A message goes through three steps. The `_check` methods yield its problems, and mark those that are
-harmless. `explanations/blame.py` turns each one into a failure. `_on_send` then ends the run, unless the
-monitor is lenient and the problem is harmless; `deviations.py` decides which test pays for such a problem.
+harmless. `blame.py` turns each one into a failure. `_on_send` then ends the run, unless the monitor is
+lenient and the problem is harmless. Only hardening tests forbid harmless problems.
 
 The comment at a branch is an example of a run that reaches it. Its transaction has keys at A and B.
 """
@@ -19,6 +19,7 @@ from typing import NamedTuple
 
 from autograder.base.wording import short
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks import blame
 from autograder.suites.twopc.checks.ledger import (
     COORDINATOR,
     DECISIONS,
@@ -31,13 +32,12 @@ from autograder.suites.twopc.checks.ledger import (
     list_accesses,
     list_keys,
 )
-from autograder.suites.twopc.explanations import blame
 from autograder.suites.twopc.explanations.exchanges import at_coordinator
-from autograder.testkit import Cluster, Event, Message, Requirement, Violation
+from autograder.testkit import Cluster, Event, Message, Requirement
 
-RELEASE_LIMIT = 5.0  # seconds within which a group must receive the decision (rule 8)
+RELEASE_LIMIT = 10.0  # seconds within which a group must receive the decision (rule 8)
 SLACK = 0.3  # seconds added to each limit, for the network and the log
-# seconds; rule 6 says 1, and a timer may start before the `Prepare` is sent
+# seconds; the clause "Needless aborts" says 1, and a timer may start before the `Prepare` is sent
 _MIN_VOTE_TIMEOUT = 0.9
 _LEADER_REPORTS = "leading", "following", "resigned"  # from the fake log or a watched Raft
 
@@ -56,7 +56,7 @@ class Decision(NamedTuple):
 
 
 class _Problem(NamedTuple):
-    """A requirement that a message breaks. A harmless problem cannot change any outcome."""
+    """A requirement that a message breaks. A harmless problem cannot break atomicity."""
 
     requirement: Requirement
     sentence: str
@@ -69,14 +69,12 @@ class Monitor:
     Args:
         cluster: The cluster.
         clerks_only: Whether the coordinator is scripted, so that only `Transact` is checked.
-        lenient: Whether a harmless deviation is only recorded, instead of failing the test.
+        lenient: Whether to accept harmless problems.
 
     Attributes:
         ledger: The transactions so far.
         decisions: The first message that revealed each transaction's decision.
-        deviations: The coordinator's first harmless deviation in each transaction, for `deviations.py`.
-        deviation_cases: The labels of the test cases at the first of those deviations.
-        clerk_deviation: The first harmless deviation of a clerk.
+        release_limit: The seconds for which `must_release` waits by default.
         slack: The seconds that `must_release` adds to its limit.
     """
 
@@ -85,9 +83,7 @@ class Monitor:
     ) -> None:
         self.ledger = Ledger(cluster.trace.glossary)
         self.decisions: dict[Transaction, Decision] = {}
-        self.deviations: dict[Transaction, Violation] = {}
-        self.deviation_cases: list[str] = []
-        self.clerk_deviation: Violation | None = None
+        self.release_limit = RELEASE_LIMIT
         self.slack = SLACK
         self._cluster = cluster
         self._clerks_only = clerks_only
@@ -105,12 +101,12 @@ class Monitor:
         """Return a line for a failure message, with the coordinator's steps for a transaction."""
         return at_coordinator(self._cluster.trace.events, self.ledger, transaction)
 
-    async def must_release(self, since: str, limit: float = RELEASE_LIMIT, down: str = "") -> None:
+    async def must_release(self, since: str, limit: float | None = None, down: str = "") -> None:
         """Wait until every group that may hold locks of a transaction so far has acknowledged a decision.
 
         Args:
             since: The event from which the time limit counts, such as "the restart".
-            limit: The time limit in seconds.
+            limit: The time limit in seconds, by default `release_limit`.
             down: The groups that are unreachable, and therefore exempt.
         """
 
@@ -118,6 +114,8 @@ class Monitor:
             # Recovery may yet send the first `Prepare` of an undecided transaction.
             return transaction in self.decisions and {*transaction.waiting} <= {*down}
 
+        if limit is None:
+            limit = self.release_limit
         begin = self._cluster.engine.now
         pending = [each for each in self.ledger.transactions.values() if not is_over(each)]
         with suppress(AssertionError):
@@ -145,21 +143,10 @@ class Monitor:
     def _on_send(self, message: Message, sighting: Sighting) -> None:
         transaction = sighting.transaction
         for broken, sentence, is_harmless in self._check(message, sighting):
-            failure = blame.wrong_message(self._cluster, message, transaction, broken, sentence)
             if not (is_harmless and self._lenient):
+                failure = blame.wrong_message(self._cluster, message, transaction, broken, sentence)
                 self._cluster.engine.fail(failure)
                 return
-            self._record_deviation(message, transaction, failure)
-
-    def _record_deviation(
-        self, message: Message, transaction: Transaction, failure: Violation
-    ) -> None:
-        if message.type == "transact":
-            self.clerk_deviation = self.clerk_deviation or failure
-            return
-        if not self.deviations:
-            self.deviation_cases = [*self._cluster.trace.labels]
-        self.deviations.setdefault(transaction, failure)
 
     # ---- checks ----------------------------------------------------------------------------------
 
@@ -218,7 +205,7 @@ class Monitor:
             # An Abort to Z changes nothing. A Prepare to Z awaits a needless vote, which can abort
             # the transaction.
             yield _Problem(
-                req.ADDRESSES,
+                req.ONLY_PARTICIPANTS if message.type in DECISIONS else req.ADDRESSES,
                 f"{sent} for {transaction} to {group}; expected messages only to the groups that "
                 f"store its keys, {list_keys(transaction.keys)}",
                 is_harmless=message.type in DECISIONS,
@@ -267,6 +254,7 @@ class Monitor:
             req.JUSTIFIED_ABORT,
             f"{transaction} {decision.outcome} {when}, although no group voted no"
             + self.steps(transaction),
+            is_harmless=True,
         )
 
 
@@ -289,7 +277,10 @@ def _check_share(sent: str, prepare: Sighting) -> Iterator[_Problem]:
     if share.checks.items() <= own.checks.items() and share.writes == own.writes:
         # A is also sent the write of B's key, which no client reads there. But a check of that key
         # can fail at A, and abort the transaction.
-        yield _Problem(req.ONLY_SHARE, sentence, is_harmless=own.checks == body.checks)
+        is_harmless = own.checks == body.checks
+        yield _Problem(
+            req.ONLY_PARTICIPANTS if is_harmless else req.ONLY_SHARE, sentence, is_harmless
+        )
     else:
         # The transaction reads a key at A, and the Prepare to A lacks that check.
         yield _Problem(req.WHOLE_SHARE, sentence)

@@ -20,7 +20,7 @@ from autograder.suites.twopc.checks.ledger import (
     body_of,
     list_accesses,
 )
-from autograder.suites.twopc.explanations.participant_blame import ParticipantBlame
+from autograder.suites.twopc.checks.participant_blame import ParticipantBlame
 from autograder.testkit import Cluster, Event, Message, Violation
 from labs.node import TransactionConflict
 
@@ -119,13 +119,13 @@ class ParticipantMonitor:
             return None
         request, sighting = arrival.request, self._ledger.about(arrival.request)
         if not (arrival.led or self._leads(server) or self._elections[server] > arrival.elections):
-            # A follower replies to Get from its own copy, or repeats the vote that it has applied.
+            # A follower replies to Get from its own copy. It may repeat a vote, because that is final.
             earlier = sighting and self._votes.get(sighting.transaction)
-            is_repeated = request.type == "prepare" and earlier == body_of(reply).yes
-            broken = req.REDIRECTS if is_repeated else req.ONLY_LEADER
+            if request.type == "prepare" and earlier == body_of(reply).yes:
+                return None
             subject = sighting.transaction if sighting else short(body_of(request).key)
             return self.blame.violation(
-                broken,
+                req.ONLY_LEADER,
                 server,
                 sighting.transaction if sighting else body_of(request).key,
                 f"{server} replied to {request.type.title()} for {subject} with "

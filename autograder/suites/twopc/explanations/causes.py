@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from autograder.base.error_codes import error_name
-from autograder.cluster.runner.violation import mistake_then_symptom, record_of, timed_out
+from autograder.cluster.runner.violation import (
+    explained,
+    mistake_then_symptom,
+    record_of,
+    timed_out,
+)
 from autograder.report.diagram_input import decode_body
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.checks.coordinator_monitor import Monitor
-from autograder.suites.twopc.checks.ledger import COORDINATOR, Ledger, Transaction, focus
-from autograder.suites.twopc.explanations.blame import suspect
+from autograder.suites.twopc.checks.blame import suspect
+from autograder.suites.twopc.checks.ledger import COORDINATOR, DECISIONS, Ledger, Transaction, focus
 from autograder.suites.twopc.harness.nodes import NOT_LEADER
-from autograder.testkit import Cluster, Event, Kind, Message, Requirement, Violation
+from autograder.testkit import Cluster, Event, Kind, Message, Violation
 
-_Mistake = tuple[Requirement, Event, Transaction, str]  # with the wrong message and a description
-_ANSWERS = {"prepare": req.REPLIES, "commit": req.ACKNOWLEDGES, "abort": req.ACKNOWLEDGES}
+_Mistake = tuple[Event, Transaction, str]  # the wrong message, its transaction and a description
 
 
 def find_exit(cluster: Cluster, error: Exception) -> Violation | None:
@@ -23,12 +24,12 @@ def find_exit(cluster: Cluster, error: Exception) -> Violation | None:
     record = record_of(error)
     if not (record.kind is Kind.PROGRESS if record else timed_out(error)):
         return None
-    rule = req.FAILOVER if f"{COORDINATOR}2" in cluster.members else req.PROGRESS
     for event in cluster.trace.events:
         if event.kind == "exit" and event.node.startswith(COORDINATOR):
             ending = "returned" if event.exit_code == 0 else "raised an exception"
             mistake = f"{event.node} exited at {event.now / 1e6:.1f} s, because its main() {ending}"
-            return replace(req.KEEPS_RUNNING, rule=rule).broken(
+            return explained(
+                error,
                 mistake_then_symptom(mistake, error),
                 at_fault=suspect(cluster, event.node),
                 moment=event.now,
@@ -36,27 +37,24 @@ def find_exit(cluster: Cluster, error: Exception) -> Violation | None:
     return None
 
 
-def find_cause(cluster: Cluster, monitor: Monitor, error: Exception) -> Violation | None:
+def find_cause(cluster: Cluster, ledger: Ledger, error: Exception) -> Violation | None:
     """Return the failure with the mistake that preceded it, which may have misled a correct server."""
     record = record_of(error)
     if not (record and record.rule and record.rule.lab == "twopc") or record.rule == req.CLERK:
         return None
-    mistake = _unawaited_outcome(cluster, monitor.ledger)
+    mistake = _unawaited_outcome(cluster, ledger)
     if record.kind is Kind.PROGRESS:
-        mistake = mistake or _rejected_request(cluster, monitor.ledger)
+        mistake = mistake or _rejected_request(cluster, ledger)
     if mistake:
-        broken, event, transaction, description = mistake
-        return broken.broken(
+        event, transaction, description = mistake
+        return explained(
+            error,
             mistake_then_symptom(description, error),
             at_fault=suspect(cluster, event.node),
             details=focus(transaction),
             moment=event.now,
             rejected=event,
         )
-    # A correct server may reject a request that deviates.
-    for deviation in filter(None, (monitor.clerk_deviation, *monitor.deviations.values())):
-        if record.rule == req.PROGRESS and (cause := record_of(deviation)):
-            return Violation(mistake_then_symptom(str(deviation), error)).with_record(cause)
     return None
 
 
@@ -76,7 +74,7 @@ def _unawaited_outcome(cluster: Cluster, ledger: Ledger) -> _Mistake | None:
                         f"{message.src} sent {transaction} before it had received the outcome of "
                         f"{previous}, which has the same client name"
                     )
-                    return req.SAME_TRANSACT, event, previous, description
+                    return event, previous, description
                 awaited[transaction.client] = transaction
     return None
 
@@ -87,7 +85,7 @@ def _rejected_request(cluster: Cluster, ledger: Ledger) -> _Mistake | None:
     for event, message in (
         (e, e.message) for e in cluster.trace.events if e.kind == "send" and e.message
     ):
-        if message.type in _ANSWERS:
+        if message.type in ("prepare", *DECISIONS):
             requests[message.src, message.msg_id] = message
         elif message.type == "error" and (sighting := ledger.about(message)):
             request = requests.get((message.dest, message.in_reply_to))
@@ -97,5 +95,5 @@ def _rejected_request(cluster: Cluster, ledger: Ledger) -> _Mistake | None:
                     f"{message.src} replied to {request.type.title()} for {sighting.transaction} "
                     f"with {error_name(code)}"
                 )
-                return _ANSWERS[request.type], event, sighting.transaction, description
+                return event, sighting.transaction, description
     return None

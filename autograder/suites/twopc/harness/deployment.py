@@ -15,7 +15,6 @@ from autograder.suites.support.own_layers.own_group import OwnGroup
 from autograder.suites.support.own_layers.repeats import uses_own_layers
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.checks.coordinator_monitor import Monitor
-from autograder.suites.twopc.checks.deviations import Deviations
 from autograder.suites.twopc.checks.ledger import COORDINATOR, GROUPS, list_keys
 from autograder.suites.twopc.checks.participant_monitor import ParticipantMonitor
 from autograder.suites.twopc.explanations.causes import find_cause, find_exit
@@ -26,8 +25,9 @@ from labs.node import RPCError, TransactionConflict
 
 KEYS = "alice", "amy", "bob", "carol", "zoe"
 END_LIMIT = 60.0  # seconds within which a transaction must end after the last fault
-_CALM_LIMIT = 20.0  # seconds for five gets and a commit, which rule 9 allows 3 s each
+_CALM_LIMIT = 20.0  # seconds for five gets and a commit without faults
 _FAULTY_PERIOD = 15.0  # seconds after which a random workload's faults end at the latest
+_STRICT_RELEASE_LIMIT = 5.0  # seconds; the tests of instructors rely on it
 _TRANSACTION_TIME = 0.02  # seconds that a transaction takes at most without faults
 # seconds added to a limit on the student's Raft, for an election and slow commits
 _OWN_SLACK = 10.0
@@ -58,15 +58,16 @@ class Deployment:
         self.groups = groups
         self.clients = clients
         self.monitor = Monitor(cluster, lenient=lenient)
+        if not lenient:
+            self.monitor.release_limit = _STRICT_RELEASE_LIMIT
         if isinstance(coordinator, OwnGroup):
             self.monitor.slack = _OWN_SLACK
-        elif isinstance(coordinator, SteeredGroup):
-            Deviations(cluster, self.monitor, coordinator)
         for group in groups.values():
             ParticipantMonitor(cluster, self.monitor.ledger, group)
-        cluster.trace.diagnoses.append(partial(find_cause, cluster, self.monitor))
+        cluster.trace.diagnoses.append(partial(find_cause, cluster, self.monitor.ledger))
         cluster.trace.diagnoses.append(partial(find_exit, cluster))
         self._numbers = itertools.count(1)
+        self._attempts = nodes.COMMIT_ATTEMPTS if lenient else 1
 
     @property
     def simulated_groups(self) -> list[SteeredGroup]:
@@ -111,14 +112,18 @@ class Deployment:
     async def must_commit(self, client: Session, steps: list[Step], why: str) -> None:
         """Run a transaction that has no reason to abort."""
         what = f"{client}'s transaction on {list_keys(key for _, key, _ in steps)}"
-        with req.ENDS.checking(involved=[client.id]):
-            committed = await within(
-                _CALM_LIMIT, self.begin(client, steps), f"{what} ends, because {why}"
-            )
-        if not committed:
-            raise req.COMMITS.broken(
-                f"{what} was aborted; expected it to commit, because {why}", involved=[client.id]
-            )
+        for _ in range(self._attempts):
+            with req.ENDS.checking(involved=[client.id]):
+                if await within(
+                    _CALM_LIMIT, self.begin(client, steps), f"{what} ends, because {why}"
+                ):
+                    return
+            steps = [(read if verb == "r" else self.append)(key)[0] for verb, key, _ in steps]
+            await asyncio.sleep(nodes.RETRY_PAUSE)
+        times = f" {self._attempts} times in a row" if self._attempts > 1 else ""
+        raise req.COMMITS.broken(
+            f"{what} was aborted{times}; expected it to commit, because {why}", involved=[client.id]
+        )
 
     async def run_concurrently(self, rounds: int) -> None:
         """Run up to `rounds` random transactions on each client, and then heal the network."""
@@ -198,8 +203,9 @@ async def deploy(
         replicas: The number of servers in each participant group.
         own_raft: Whether the coordinator runs on the student's Raft instead of the fake log. In a
             test on the student's own layers, all groups do.
-        lenient: Whether to accept a transaction number below 1, and a coordinator that routinely
-            sends a group needless writes or decisions.
+        lenient: Whether to accept a transaction number below 1, and a coordinator that sends a group
+            needless writes or decisions, occasionally aborts for no reason, or takes up to 10 s to
+            release locks.
     """
     sessions = await nodes.start_clerks(
         cluster, clients, coordinators, replicas, own_raft or uses_own_layers(cluster)

@@ -32,6 +32,9 @@ _MESSAGE_NAMES = {
 }
 INVARIANTS = "What must always hold"  # a section of the handout
 NOT_LEADER = Unavailable.code, CallTimeout.code, DEPOSED  # `Ask` then tries another server
+# A coordinator may abort any undecided transaction, as a periodic recovery does. So a transaction without
+# conflicts or faults has several attempts to commit, with a pause in seconds between them.
+COMMIT_ATTEMPTS, RETRY_PAUSE = 4, 0.037
 HOUR = 3_700.0  # seconds; a little more, so that it outlasts a timeout of one hour
 
 ValueT = TypeVar("ValueT")

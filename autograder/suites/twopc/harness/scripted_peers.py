@@ -13,8 +13,8 @@ from autograder.base.error_codes import error_name
 from autograder.base.wording import short
 from autograder.suites.support.operations.endpoints import attach_client, error_body, send_reply
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks.blame import requirement_for_stall
 from autograder.suites.twopc.checks.coordinator_monitor import SLACK, Monitor
-from autograder.suites.twopc.checks.deviations import Deviations
 from autograder.suites.twopc.checks.ledger import (
     DECISIONS,
     GROUPS,
@@ -22,16 +22,15 @@ from autograder.suites.twopc.checks.ledger import (
     TransactionBody,
     focus,
 )
-from autograder.suites.twopc.explanations.blame import requirement_for_stall
 from autograder.suites.twopc.explanations.causes import find_exit
 from autograder.suites.twopc.harness import nodes
 from autograder.suites.twopc.harness.group import SteeredGroup
 from autograder.suites.twopc.harness.scripted_coordinator import request
-from autograder.testkit import Cluster, Hold, InstalledRule, Message, rules, within
+from autograder.testkit import Cluster, Hold, InstalledRule, Message, rules, verify_at_end, within
 from labs.node import RPCError, Unavailable
 
 PROMPT = 1.0  # seconds from the last vote to the decision and the reply (rule 8)
-REPLY_LIMIT = 4.0  # seconds for a reply if a vote is missing (rule 6)
+REPLY_LIMIT = 10.0  # seconds for a reply if a vote is missing (rule 6)
 OUTCOMES = {"every group votes yes": "", "B votes no": "B"}  # values for `ScriptedPeers.new`
 _ATTEMPT, _PAUSE = 0.25, 0.02  # seconds, as in `Ask`
 
@@ -64,11 +63,12 @@ class ScriptedPeers:
         leader: The number of the server that leads each participant group.
     """
 
-    def __init__(self, cluster: Cluster, coordinator: SteeredGroup, replicas: int = 1) -> None:
+    def __init__(
+        self, cluster: Cluster, coordinator: SteeredGroup, replicas: int, is_strict: bool
+    ) -> None:
         self.cluster = cluster
         self.coordinator = coordinator
-        self.monitor = Monitor(cluster, lenient=True)
-        self.deviations = Deviations(cluster, self.monitor, coordinator, self._refuse_at_b)
+        self.monitor = Monitor(cluster, lenient=not is_strict)
         cluster.trace.diagnoses.append(partial(find_exit, cluster))
         self.errors: dict[str, int] = {}
         self.leader = 1
@@ -186,13 +186,21 @@ class ScriptedPeers:
         """Send a transaction that meets no fault, and require that both phases are prompt."""
         committed = await self.outcome(transaction, PROMPT)
         if not committed and all(transaction.votes.values()):
-            raise req.ASKS.broken(
-                f"{transaction} was aborted although no group voted no, and the leader of each group "
-                f"(server {self.leader}) votes at once; expected it to commit"
-                + self.monitor.steps(transaction),
-                details=focus(transaction),
-            )
+            await self._must_commit_again(transaction)
         await self.monitor.must_release("the last vote", PROMPT)
+
+    async def _must_commit_again(self, aborted: Transaction) -> None:
+        """Repeat an aborted transaction with new IDs until it commits."""
+        for _ in range(nodes.COMMIT_ATTEMPTS - 1):
+            await asyncio.sleep(nodes.RETRY_PAUSE)
+            if await self.outcome(self.new(checks=aborted.checks, writes=aborted.writes), PROMPT):
+                return
+        raise req.ASKS.broken(
+            f"{aborted} and the next {nodes.COMMIT_ATTEMPTS - 1} equal transactions were aborted, although "
+            f"no group voted no, and the leader of each group (server {self.leader}) votes at once; "
+            f"expected a commit{self.monitor.steps(aborted)}",
+            details=focus(aborted),
+        )
 
     async def repeat_all(self) -> None:
         """Send a duplicate of each client's latest transaction. The monitor checks the outcomes."""
@@ -232,9 +240,6 @@ class ScriptedPeers:
 
     # ---- as the participants ---------------------------------------------------------------------
 
-    def _refuse_at_b(self, transaction: Transaction) -> None:
-        self._votes[transaction, "B"] = False
-
     def _on_request(self, message: Message) -> None:
         sighting = self.monitor.ledger.about(message)
         if sighting is None or message.type not in ("prepare", *DECISIONS):
@@ -259,9 +264,16 @@ class ScriptedPeers:
         send_reply(self.cluster, message, reply)
 
 
-async def start(cluster: Cluster, servers: int = 1, replicas: int = 1) -> ScriptedPeers:
-    """Start the student's coordinator, for groups of `replicas` servers, and wait for its leader."""
+async def start(
+    cluster: Cluster, servers: int = 1, replicas: int = 1, *, is_strict: bool = False
+) -> ScriptedPeers:
+    """Start the student's coordinator, for groups of `replicas` servers, and wait for its leader.
+
+    With `is_strict`, for hardening, a needless message or abort fails the test.
+    """
     started = await nodes.start_coordinator_servers(cluster, servers, replicas)
-    peers = ScriptedPeers(cluster, SteeredGroup(cluster, started), replicas)
+    peers = ScriptedPeers(cluster, SteeredGroup(cluster, started), replicas, is_strict)
+    # Otherwise a coordinator that aborts everything would pass most tests.
+    verify_at_end(cluster, lambda: peers.run(peers.new()), is_audit=False)
     await peers.coordinator.wait_until_led()
     return peers

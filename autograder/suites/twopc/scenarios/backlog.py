@@ -25,7 +25,7 @@ from autograder.testkit import InstalledRule, cases, pairwise
 
 # A context manager at the end of whose block another process or server takes over.
 Takeover = Callable[[ScriptedPeers], AbstractAsyncContextManager[None]]
-_STREAM = 7  # new transactions of almost a second each, which outlast the limit for recovery
+_STREAM = 13  # new transactions of almost a second each, which outlast the limit for recovery
 
 
 class _Stage(Enum):
@@ -73,7 +73,7 @@ async def restart_from_snapshot(peers: ScriptedPeers) -> AsyncIterator[None]:
     """Restart the coordinator from a snapshot, and at once from a snapshot of the restored state."""
     yield
     await peers.coordinator.restart_from_snapshot()
-    await peers.outcome(peers.new(shape=Shape("", "")), REPLY_LIMIT)  # an entry to compact
+    await peers.outcome(peers.new(shape=Shape("", "B")), REPLY_LIMIT)  # an entry to compact
     await peers.coordinator.restart_from_snapshot()
 
 

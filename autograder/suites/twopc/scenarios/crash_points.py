@@ -177,7 +177,7 @@ async def _fail_at(
         if crashes:
             await peers.cluster.pause(leader.member)
         else:  # `submit` raises `Deposed`
-            await leader.order(("follow", leader.appended[-1].term))
+            await leader.order(("follow", leader.appended[-1].term + 1))
         await asyncio.sleep(_REPLICATION)
     fail()
 

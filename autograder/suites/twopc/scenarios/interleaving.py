@@ -4,17 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from random import Random
+from typing import NamedTuple
 
 from autograder.base.wording import short
 from autograder.suites.twopc.checks.ledger import Transaction
 from autograder.suites.twopc.checks.participant_monitor import find_conflict
 from autograder.suites.twopc.harness.scripted_coordinator import NEVER_WRITTEN, ScriptedCoordinator
 
-# Keys that are falsy, begin with each other or differ only in case, and values that repeat.
-_KEYS = "", "1", "10", "a", "A"
-_VALUES = "", "0", "10", "10"
-# The first number of each client. Without a separator, d1/11 and d11/1 would be the same ID.
-_CLIENTS = {"d1": 11, "d11": 1, "d2": 2**53}
+
+class Inputs(NamedTuple):
+    """The keys of a script, its values, which repeat, and the first number of each client."""
+
+    keys: tuple[str, ...]
+    values: tuple[str, ...]
+    clients: dict[str, int]
+
+
+PLAIN = Inputs(("a", "ab", "ac", "ad", "ae"), ("5", "7", "10", "10"), {"dx": 11, "dy": 1, "dz": 98})
+# Keys that are falsy, begin with each other or differ only in case. Without a separator, d1/11 and d11/1
+# would be the same ID.
+UNUSUAL = Inputs(
+    ("", "1", "10", "a", "A"), ("", 'a/1 "é"\n', "10", "10"), {"d1": 11, "d11": 1, "d2": 2**53}
+)
 _STEPS = 35  # between two faults
 
 
@@ -24,11 +35,12 @@ class Interleaving:
     The script depends only on its number, not on the test's seed or on the program's replies.
     """
 
-    def __init__(self, tc: ScriptedCoordinator, number: int) -> None:
+    def __init__(self, tc: ScriptedCoordinator, number: int, inputs: Inputs = PLAIN) -> None:
         self._tc = tc
+        self._inputs = inputs
         self._random = Random(number)
-        self._entries = dict.fromkeys(_KEYS, NEVER_WRITTEN)
-        self._numbers = dict(_CLIENTS)
+        self._entries = dict.fromkeys(self._inputs.keys, NEVER_WRITTEN)
+        self._numbers = dict(self._inputs.clients)
         self._begun: list[Transaction] = []
         self._latest: dict[str, int] = {}  # the highest number that the group has received
         self._votes: dict[Transaction, bool] = {}
@@ -37,16 +49,16 @@ class Interleaving:
 
     async def run(self, rounds: Iterable[int]) -> None:
         """Run some steps and a fault in each round, and then finish every transaction."""
-        for client, key in zip(_CLIENTS, _KEYS, strict=False):
+        for client, key in zip(self._inputs.clients, self._inputs.keys, strict=False):
             await self._prepare(self._add(client, {}, {key: client}))
         for _ in rounds:
             for _ in range(_STEPS):
                 await self._step()
             await self._tc.interrupt(is_random=True)
-            await self._check(_KEYS)
+            await self._check(self._inputs.keys)
         for transaction in [*self._prepared]:
             await self._decide(transaction)
-        await self._tc.prepared(writes=dict.fromkeys(_KEYS, "probe"))
+        await self._tc.prepared(writes=dict.fromkeys(self._inputs.keys, "probe"))
 
     async def _step(self) -> None:
         random, chance = self._random, self._random.random()
@@ -63,14 +75,14 @@ class Interleaving:
 
     def _begin(self) -> Transaction:
         random = self._random
-        client = random.choice([*_CLIENTS])
+        client = random.choice([*self._inputs.clients])
         checks, writes = {}, {}
-        for key in random.sample(_KEYS, random.choice((1, 1, 2, 2, 3))):
+        for key in random.sample(self._inputs.keys, random.choice((1, 1, 2, 2, 3))):
             access = random.choice(("r", "r", "w", "rw"))
             if "r" in access:
                 checks[key] = abs(self._entries[key][1] - (random.random() < 0.1))
             if "w" in access:
-                writes[key] = random.choice(_VALUES)
+                writes[key] = random.choice(self._inputs.values)
         return self._add(client, checks, writes)
 
     def _add(self, client: str, checks: dict[str, int], writes: dict[str, str]) -> Transaction:

@@ -12,7 +12,7 @@ from autograder.suites.twopc.harness.group import SteeredGroup
 from autograder.testkit import Event
 
 # seconds for the release, the clerk's next attempt and an election
-READ_LIMIT = RELEASE_LIMIT + 4.0
+READ_LIMIT = RELEASE_LIMIT + 11.0
 
 
 async def strand_transaction(store: Deployment) -> Server:
@@ -52,7 +52,9 @@ async def must_block(store: Deployment, seconds: float) -> asyncio.Task[bool]:
     await store.must_commit(reader, read("carol"), "no transaction has locked that key")
     reading = store.begin(reader, read("bob"))
     await asyncio.wait([reading], timeout=seconds)
-    if reading.done():
+    # The coordinator is free to abort before the last vote, and then nothing blocks.
+    is_undecided = len(store.monitor.decisions) < len(store.monitor.ledger.transactions)
+    if reading.done() and is_undecided:
         broken, at_fault = (req.BLOCKS, "") if reading.result() else (req.RETRIES, reader.id)
         raise broken.broken(
             f"{reader}'s get of 'bob' ended while the coordinator was down; expected it to wait, "

@@ -7,8 +7,8 @@ from collections.abc import Collection, Container, Iterable, Mapping
 from dataclasses import replace
 
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.checks.blame import suspect
 from autograder.suites.twopc.checks.ledger import Ledger, Transaction, focus
-from autograder.suites.twopc.explanations.blame import suspect
 from autograder.suites.twopc.explanations.exchanges import at_participant
 from autograder.testkit import Cluster, Requirement, Violation
 
