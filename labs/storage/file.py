@@ -22,19 +22,16 @@ class FileStorage:
           "version": 1
         }
 
-    The file must be human-readable: UTF-8 with sorted keys, formatted like the output of
-    `json.dumps` with an indent of 2, and with characters escaped only where JSON requires it. It
-    must contain the complete store at every moment, but need not exist before the first put. You
-    may choose which other files to use.
+    The file is UTF-8. It must contain the complete store at every moment, but need not exist
+    before the first put. You may choose which other files to use.
     """
 
     def __init__(self, disk: Disk) -> None:
-        """Lock the disk for exclusive use and load the stored entries.
+        """Load the stored entries.
 
         Raises:
-            StorageDamaged: No `FileStorage` could have written the file. The message names the
-                file and describes the problem.
-            Unavailable: Another `FileStorage` is using this disk.
+            StorageDamaged: The file is corrupted. The message names the file and describes the
+                problem.
         """
         raise NotImplementedError("FileStorage.__init__ is not implemented")
 
@@ -44,7 +41,7 @@ class FileStorage:
 
     def put(self, key: str, value: str, version: int) -> None:
         """See `Storage`."""
-        # What must hold if the disk fails halfway through?
+        # What must hold if the power fails halfway through?
         raise NotImplementedError("FileStorage.put is not implemented")
 
     def items(self, prefix: str = "") -> Iterator[tuple[str, Entry]]:

@@ -28,19 +28,16 @@ class FileStorage:
           "version": 1
         }
 
-    The file must be human-readable: UTF-8 with sorted keys, formatted like the output of
-    `json.dumps` with an indent of 2, and with characters escaped only where JSON requires it. It
-    must contain the complete store at every moment, but need not exist before the first put. You
-    may choose which other files to use.
+    The file is UTF-8. It must contain the complete store at every moment, but need not exist
+    before the first put. You may choose which other files to use.
     """
 
     def __init__(self, disk: Disk) -> None:
-        """Lock the disk for exclusive use and load the stored entries.
+        """Load the stored entries.
 
         Raises:
-            StorageDamaged: No `FileStorage` could have written the file. The message names the
-                file and describes the problem.
-            Unavailable: Another `FileStorage` is using this disk.
+            StorageDamaged: The file is corrupted. The message names the file and describes the
+                problem.
         """
         # BEGIN SOLUTION
         self._disk = disk
@@ -69,7 +66,7 @@ class FileStorage:
 
     def put(self, key: str, value: str, version: int) -> None:
         """See `Storage`."""
-        # BEGIN SOLUTION: What must hold if the disk fails halfway through?
+        # BEGIN SOLUTION: What must hold if the power fails halfway through?
         self._require_working()
         require_version(self._entries.get(key), key, version)
         entries = {**self._entries, key: Entry(value, version + 1)}

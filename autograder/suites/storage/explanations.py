@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from itertools import groupby
 
-from msgspec.structs import replace
-
 from autograder.base.error_codes import STORAGE_DAMAGED
 from autograder.checkers import Operation
-from autograder.cluster.runner.violation import record_of, with_rejected
+from autograder.cluster.runner.violation import cited_events, explained, record_of
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.checks.conformance import describe_outcome, unexpected
-from autograder.suites.storage.checks.json_file import FILE, describe_content, is_json, problem_with
+from autograder.suites.storage.checks.conformance import describe_outcome
+from autograder.suites.storage.checks.json_file import FILE, describe_content, problem_with
 from autograder.suites.storage.harness.interface import Entry
 from autograder.suites.support.explanations.causes import cites
 from autograder.testkit import Cluster, FileAccess, Session, Violation
@@ -37,12 +35,12 @@ class Causes:
         self._session = session
         self._disk = session.member.disk
 
-    def cite_requirement(self, error: Exception) -> Exception | None:
-        """Cite a requirement for an error of the storage that no check has caught."""
+    def name_call(self, error: Exception) -> Exception | None:
+        """Name the call that raised an error which the test didn't expect."""
         if not (isinstance(error, RPCError) and (own := self._calls())):
             return None
         action = _ACTIONS.get(own[-1].name, own[-1])
-        return unexpected(error, own[-1].name).broken(f"{action} {describe_outcome(error)}")
+        return explained(error, f"{action} {describe_outcome(error)}")
 
     def add_context(self, error: Exception) -> Exception | None:
         """Extend a failure with the calls, the file or the disk operations behind a wrong result.
@@ -60,10 +58,13 @@ class Causes:
         content = bytes(file.data) if file else None
         opening = next((op for op in reversed(own) if op.name in _OPENINGS), own[-1])
         puts = [op for op in own if op.name == "put"]
-        if own[-1].error == STORAGE_DAMAGED and cites(error, req.CRASH_SAFE) and is_json(content):
+        if (
+            own[-1].error == STORAGE_DAMAGED
+            and own[-1].name == "recover"
+            and cites(error, req.VALID_FILE)
+        ):
             # No fault has torn the file.
             self._cluster.trace.faults_since = self._cluster.engine.now
-            error = req.VALID_FILE.broken(str(error))
         if cites(error, req.STORED_ENTRIES, req.VALID_CALL, req.VERSION_CHECK, req.REOPENED):
             lines.append(f"The last calls: {'; '.join(map(_describe_call, own[-4:]))}.")
         if cites(error, req.REOPENED, req.VALID_FILE):
@@ -84,10 +85,14 @@ class Causes:
             lines.append(self._steps(f"the last {'put' if is_unsaved else '__init__'}", culprit))
         elif cites(error, req.NO_EFFECT, req.ERROR_TYPE) and puts:
             lines.append(self._steps("the last put", culprit := puts[-1]))
-        record = record_of(error) or record
-        record = replace(record, at_fault=culprit.client, moment=self._end_of(culprit))
-        record = with_rejected(record, [culprit, own[-1]])
-        return Violation("\n".join([str(error), *lines]), error.evidence).with_record(record)
+        return explained(
+            error,
+            "\n".join([str(error), *lines]),
+            at_fault=culprit.client,
+            moment=self._end_of(culprit),
+            subjects=record.subjects,
+            rejected=[*cited_events(record), culprit, own[-1]],
+        )
 
     def _writers(
         self, named: list[Operation], puts: list[Operation]

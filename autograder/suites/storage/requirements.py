@@ -18,8 +18,15 @@ STORED_ENTRIES = Requirement(
 LISTING = Requirement(
     VERSIONS,
     Kind.SAFETY,
-    "`items` returns the entries with the prefix, in key order, as of the time of the call.",
+    "`items` returns the entries with the prefix, in key order.",
     "the correctness of reads",
+)
+SNAPSHOT = Requirement(
+    VERSIONS,
+    Kind.SAFETY,
+    "`items` returns the entries as of the time of the call.",
+    "the correctness of reads",
+    clause="Put during iteration",
 )
 KEY_ORDER = Requirement(VERSIONS, Kind.DEVIATION, "`items` returns the entries in key order.")
 VERSION_CHECK = Requirement(
@@ -40,7 +47,7 @@ LINEARIZABLE = Requirement(
 THROUGHPUT = Requirement(
     VERSIONS,
     Kind.PROGRESS,
-    "The server handles at least 200 requests per second.",
+    "The server handles at least 40 requests per second.",
 )
 
 COMPLETE_FILE = Requirement(
@@ -52,8 +59,17 @@ COMPLETE_FILE = Requirement(
 FORMAT = Requirement(
     THE_FILE, Kind.DEVIATION, "`store.json` has the format given in the docstring of `FileStorage`."
 )
+LAYOUT = Requirement(
+    THE_FILE,
+    Kind.DEVIATION,
+    "`store.json` has sorted keys, an indent of 2 and no unnecessary escapes.",
+    clause="Readable file",
+)
 FEW_FILES = Requirement(
-    THE_FILE, Kind.COST, "The disk holds at most ten files, even after many kills."
+    THE_FILE,
+    Kind.COST,
+    "The disk holds at most ten files, even after many kills.",
+    clause="Leftover files",
 )
 
 REOPENED = Requirement(
@@ -89,7 +105,7 @@ RESTARTS = Requirement(
 DAMAGE_DETECTED = Requirement(
     CORRUPTION,
     Kind.SAFETY,
-    "The storage does not open on a file that no `FileStorage` could have written.",
+    "The storage does not open on a corrupted file.",
     "corruption detection",
 )
 DAMAGE_PRESERVED = Requirement(
@@ -113,12 +129,14 @@ ONE_USER = Requirement(
     Kind.SAFETY,
     "While one storage object uses a disk, creating another raises `Unavailable`.",
     "exclusive access",
+    clause="Second storage",
 )
 LOCK_FIRST = Requirement(
     EXCLUSIVE_ACCESS,
     Kind.SAFETY,
     "A storage has every entry that another storage put just before this one locked the disk.",
     "exclusive access",
+    clause="Second storage",
 )
 RELEASED = Requirement(
     EXCLUSIVE_ACCESS,
@@ -141,6 +159,7 @@ READ_ERROR = Requirement(
     "If `__init__` cannot read the file, it raises an exception instead of opening without the "
     "entries.",
     "durability",
+    clause="Failing disk",
 )
 ERROR_TYPE = Requirement(
     ERRORS,

@@ -24,21 +24,22 @@ from autograder.suites.storage.checks.recovery import describe_unsynced
 from autograder.suites.storage.harness.crash_simulation import power_failures, record_steps
 from autograder.suites.storage.harness.in_node import NodeStorage, set_fault, start_storage
 from autograder.suites.storage.harness.interface import Entry
-from autograder.testkit import Cluster, Requirement, SimulatedDisk, enforces, points
+from autograder.testkit import Cluster, Requirement, SimulatedDisk, enforces, hardening, points
 from labs.node import KeyDoesNotExist, RPCError, Unavailable
 
 OLD, NEW = {"k": Entry("one", 1)}, {"k": Entry("two", 2)}
 
 
-@points(6)
+@points(8)
 @enforces(6)
 async def test_full(cluster: Cluster) -> None:
-    """A put that doesn't fit on the disk raises `Unavailable` and changes nothing; smaller puts succeed."""
+    """A put that doesn't fit on the disk raises `Unavailable` and changes nothing."""
     store = await start_storage(cluster)
     disk = store.simulated
     await store.open()
     await store.put("k", "one", 0)
     before = content_of(disk)
+    usual_capacity = disk.capacity
     cluster.injected("the disk is almost full")
     context = "the puts of 'k' and 'new' raised Unavailable on a full disk, but now "
     for capacity in range(len(before), len(before) + 5000, 163):
@@ -60,6 +61,7 @@ async def test_full(cluster: Cluster) -> None:
             raise req.NO_EFFECT.broken(
                 f"{FILE} was changed by a put that didn't fit on the disk; expected no change"
             )
+    disk.capacity = usual_capacity
     await put(store, "k", "two", 1)
     await expect(store, "k", "two", 2)
     await store.kill()
@@ -68,7 +70,7 @@ async def test_full(cluster: Cluster) -> None:
         raise req.CRASH_SAFE.broken(f"after a kill, the storage holds {recovered}; expected {NEW}")
 
 
-@points(4)
+@hardening(4)
 @enforces(3, 5, 6)
 async def test_failing(cluster: Cluster) -> None:
     """If the disk fails in a put, the put's outcome and later reads are accurate, even after a crash.
@@ -150,7 +152,7 @@ async def open_on_failing_disk(cluster: Cluster, store: NodeStorage) -> None:
         )
 
 
-@points(2)
+@hardening(2)
 @enforces(3, 6)
 async def test_after_a_failure(cluster: Cluster) -> None:
     """A put or a get that succeeds after a disk failure, in a put or in `__init__`, is durable."""

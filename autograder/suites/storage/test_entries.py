@@ -7,9 +7,11 @@ from autograder.suites.storage.checks import conformance
 from autograder.suites.storage.checks.json_file import disk_with, text_of
 from autograder.suites.storage.harness.in_node import set_fault, start_storage
 from autograder.suites.storage.harness.interface import Entry
-from autograder.testkit import Cluster, enforces, points
+from autograder.testkit import Cluster, enforces, hardening, points
 from labs.node import Unavailable
 from labs.node.disk import DiskOperation
+
+LARGE_VALUE = 100_000 * "x"
 
 
 @points(3)
@@ -26,37 +28,22 @@ async def test_wrong_versions(cluster: Cluster) -> None:
     await conformance.wrong_versions(await start_storage(cluster))
 
 
-@points(3)
-@enforces(1)
-async def test_any_text(cluster: Cluster) -> None:
-    """Any string, even an empty or very long one, can be a key or a value, and no two keys are confused."""
-    await conformance.any_text(await start_storage(cluster))
-    await conformance.long_keys(await start_storage(cluster))
-
-
 @points(4)
 @enforces(1)
 async def test_items(cluster: Cluster) -> None:
-    """`items` returns the entries that match the prefix, in key order, as of the time of the call."""
-    await conformance.order_of_items(await start_storage(cluster))
-    await conformance.items_by_prefix(await start_storage(cluster))
-    store = await start_storage(cluster)
-    await store.open()
-    for key in "ab":
-        await conformance.put(store, key, "one", 0)
-    actual = await store.items_before("b", "two", 1)
-    if actual != [(key, Entry("one", 1)) for key in "ab"]:
-        raise req.LISTING.broken(
-            f"items() yielded {actual} when 'b' was put after the call but before the iteration; "
-            "expected the entries as they were at the call"
-        )
+    """`items` returns the entries that match the prefix, in key order."""
+    keys = "tea", "milk", "teapot", "mint", "steam", "coffee"
+    await conformance.listing_of(await start_storage(cluster), keys, ("", "tea", "mi", "sugar"))
 
 
 @points(3)
-@enforces(1)
+@enforces(1, 3)
 async def test_large_values_and_many_keys(cluster: Cluster) -> None:
-    """A value can be 1 MiB long, and the storage can hold hundreds of keys."""
-    await conformance.large_values(await start_storage(cluster))
+    """A value can have 100,000 characters, and the storage can hold hundreds of keys."""
+    store = await start_storage(cluster)
+    await store.open()
+    await conformance.put(store, "k", LARGE_VALUE, 0)
+    await conformance.expect(store, "k", LARGE_VALUE, 1)
     await conformance.many_keys(await start_storage(cluster))
 
 
@@ -64,11 +51,42 @@ async def test_large_values_and_many_keys(cluster: Cluster) -> None:
 @enforces(1, 3, 5)
 async def test_opened_again(cluster: Cluster) -> None:
     """After any sequence of operations, a closed and reopened storage has the same entries."""
-    await conformance.reopening(await start_storage(cluster))
+    await conformance.reopening_with(await start_storage(cluster), {"tea": "3", "milk": "2"})
     await conformance.random_operations(await start_storage(cluster))
 
 
-@points(4)
+@hardening(3)
+@enforces(1, 3)
+async def test_any_text(cluster: Cluster) -> None:
+    """Any string, even an empty or very long one, can be a key, a prefix or a value."""
+    for check in (
+        conformance.any_text,
+        conformance.long_keys,
+        conformance.order_of_items,
+        conformance.items_by_prefix,
+        conformance.large_values,
+        conformance.reopening,
+    ):
+        await check(await start_storage(cluster))
+
+
+@hardening(1)
+@enforces(1)
+async def test_put_during_iteration(cluster: Cluster) -> None:
+    """`items` returns the entries as of the time of the call, even if a put comes before the loop."""
+    store = await start_storage(cluster)
+    await store.open()
+    for key in "ab":
+        await conformance.put(store, key, "one", 0)
+    actual = await store.items_before("b", "two", 1)
+    if actual != [(key, Entry("one", 1)) for key in "ab"]:
+        raise req.SNAPSHOT.broken(
+            f"items() yielded {actual} when 'b' was put after the call but before the iteration; "
+            "expected the entries as they were at the call"
+        )
+
+
+@hardening(4)
 @enforces(5)
 async def test_used_by_one(cluster: Cluster) -> None:
     """Opening a disk that is in use raises `Unavailable`, and its next user sees all earlier puts."""

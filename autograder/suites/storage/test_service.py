@@ -10,14 +10,14 @@ from autograder.testkit import Cluster, enforces, points
 @points(3)
 @enforces(1)
 async def test_concurrent_clients(cluster: Cluster) -> None:
-    """The operations of five clients on the same keys are linearizable, at 200 or more per second."""
+    """The operations of five clients on the same keys are linearizable, at 40 or more per second."""
     service = await start_service(cluster, clients=5)
     with req.THROUGHPUT.checking():
-        await service.work(rounds=40, within=2)
+        await service.work(rounds=40, within=10)
     service.check_history()
 
 
-@points(6)
+@points(8)
 @enforces(3)
 async def test_crashes_among_clients(cluster: Cluster) -> None:
     """The clients' operations are linearizable despite kills, power failures and lost messages."""

@@ -28,7 +28,6 @@ GUARANTEES = {
         ),
         "disk": shown(
             "test_full",
-            "test_failing",
             but="losing the disk loses all of its data",
             unseen=DISK_COPIES,
         ),
@@ -44,7 +43,7 @@ GUARANTEES = {
         "disk": no(UNTESTED),
         "clock": no(NO_CALENDAR),
     },
-    "corruption and disk failures are reported with accurate errors": {
+    "corruption and full disks are reported with accurate errors": {
         **none(
             "this guarantee involves only the storage and its disk", "loss", "duplication", "delay"
         ),
@@ -52,10 +51,11 @@ GUARANTEES = {
             "this guarantee involves only the storage and its disk", "partition", "pause", "client"
         ),
         "server": shown("test_no_server_over_damage"),
-        "power": shown("test_failing", unseen=DISK_COPIES),
+        "power": shown(
+            "test_damaged", but="the test writes the torn files itself", unseen=DISK_COPIES
+        ),
         "disk": shown(
             "test_full",
-            "test_failing",
             "test_damaged",
             "test_no_server_over_damage",
             unseen=DISK_COPIES,

@@ -16,7 +16,8 @@ pytestmark = pytest.mark.lab("storage")
 
 def failure_of(mutant: str, test: str, folder: Path, states: bool = False) -> Outcome:
     root = apply(read(HERE / f"storage/{mutant}.toml"), SOLUTIONS, folder / "root")
-    return run_test(suite_of("storage")[test], root, seed=7, host="inline", states=states)
+    test_function = suite_of("storage", optional=True)[test]
+    return run_test(test_function, root, seed=7, host="inline", states=states)
 
 
 def test_a_torn_file_is_shown_with_the_values_of_its_own_put(tmp_path: Path) -> None:

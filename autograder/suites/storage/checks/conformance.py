@@ -8,7 +8,7 @@ a real directory (`harness/in_process.py`).
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import replace
 from random import Random
 from typing import Any
@@ -52,12 +52,12 @@ async def wrong_versions(store: Store) -> None:
     await store.open()
     await put(store, "k", "one", 0)
     await put(store, "k", "two", 1)
-    for version in (0, 1, 3, -1, 1 << 40):
+    for version in (0, 1, 3, 1000):
         await expect_error(
             store.put("k", "wrong", version), PreconditionFailed, f"put('k') with version {version}"
         )
         await expect(store, "k", "two", 2)
-    for version in (1, 2, -1):
+    for version in (1, 2):
         operation = store.put("none", "x", version)
         await expect_error(operation, KeyDoesNotExist, f"put('none') with version {version}")
     await expect_error(store.get("none"), KeyDoesNotExist, "get('none')")
@@ -92,13 +92,19 @@ async def order_of_items(store: Store) -> None:
 
 async def items_by_prefix(store: Store) -> None:
     """`items` returns exactly the entries whose keys start with the prefix."""
-    await store.open()
     long = "x" * 510
     keys = ["a", "a.b", "a*b", "a_b", "aab", "ab", "A", "b", "", long, long + "y", long + "yz"]
     keys += ["a\U0001f600", "b\U0010ffffz"]  # beyond the likely upper bounds of a range scan
+    prefixes = "", "a", "a.", "a_", "a*", "ab", "b", "c", long, long + "y", long + "z", "\0"
+    await listing_of(store, keys, prefixes)
+
+
+async def listing_of(store: Store, keys: Sequence[str], prefixes: Sequence[str]) -> None:
+    """Put the keys, and check the result of `items` for each prefix."""
+    await store.open()
     for key in keys:
         await put(store, key, "v", 0)
-    for prefix in ("", "a", "a.", "a_", "a*", "ab", "b", "c", long, long + "y", long + "z", "\0"):
+    for prefix in prefixes:
         actual = await store.items(prefix)
         expected = [(key, Entry("v", 1)) for key in sorted(keys) if key.startswith(prefix)]
         returned = dict(actual)
@@ -109,7 +115,8 @@ async def items_by_prefix(store: Store) -> None:
                     "expected every key with that prefix"
                 )
         if actual != expected:
-            raise req.LISTING.broken(
+            requirement = req.KEY_ORDER if sorted(actual) == expected else req.LISTING
+            raise requirement.broken(
                 f"items({quote(prefix)}) returned {quote(actual)}; expected {quote(expected)}"
             )
 
@@ -147,8 +154,13 @@ async def many_keys(store: Store) -> None:
 
 async def reopening(store: Store) -> None:
     """All entries keep their values and versions when the storage is closed and reopened."""
+    await reopening_with(store, {"": "", "ü\n": "\0"})
+
+
+async def reopening_with(store: Store, others: Mapping[str, str]) -> None:
+    """Run `reopening` with these keys and values next to the key "k"."""
     await store.open()
-    expected = {"k": Entry("two", 2), "": Entry("", 1), "ü\n": Entry("\0", 1)}
+    expected = {"k": Entry("two", 2)} | {key: Entry(value, 1) for key, value in others.items()}
     await put(store, "k", "one", 0)
     for key, entry in expected.items():
         await put(store, key, *entry._replace(version=entry.version - 1))
@@ -314,7 +326,7 @@ def unexpected(error: RPCError, method: str) -> Requirement:
     if error.code == STORAGE_DAMAGED:
         return req.CRASH_SAFE if method == "recover" else req.VALID_FILE
     if error.code in (KeyDoesNotExist.code, PreconditionFailed.code):
-        return req.VALID_CALL if method == "put" else req.STORED_ENTRIES
+        return req.STORED_ENTRIES if method == "get" else req.VALID_CALL
     is_locked = method in ("open", "recover") and error.code == Unavailable.code
     return req.RELEASED if is_locked or method == "close" else req.ERROR_TYPE
 

@@ -11,10 +11,10 @@ import msgspec
 from autograder.checkers import Operation
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.suites.storage import requirements as req
-from autograder.suites.storage.checks.conformance import describe_difference, quote
+from autograder.suites.storage.checks.conformance import describe_difference, quote, unexpected
 from autograder.suites.storage.harness.interface import Entry
-from autograder.testkit import SimulatedDisk
-from labs.node import Disk
+from autograder.testkit import Requirement, SimulatedDisk
+from labs.node import Disk, RPCError
 
 FILE = "store.json"
 _NESTING_DEPTH = 100_000 if CAN_FORK else 400  # Python in a browser crashes on deeper nesting
@@ -46,6 +46,18 @@ def is_json(content: bytes | None) -> bool:
     except (ValueError, RecursionError):
         return False
     return True
+
+
+def broken_by_error(error: RPCError, method: str, disk: SimulatedDisk) -> Requirement:
+    """Return the requirement that a method broke by raising an error on this disk.
+
+    If a storage reports a complete file as corrupted, that doesn't prove that a crash has lost data.
+    """
+    requirement = unexpected(error, method)
+    file = disk.files().get(FILE)
+    if requirement is req.CRASH_SAFE and file and is_json(bytes(file.data)):
+        return req.VALID_FILE
+    return requirement
 
 
 def disk_with(content: bytes) -> SimulatedDisk:
@@ -123,13 +135,17 @@ def _first_difference(actual: list[str], expected: list[str]) -> str:
     return "" if len(actual) == len(expected) else f"has extra text after line {len(expected)}"
 
 
-def corrupted_files(content: bytes) -> Iterator[tuple[str, bytes]]:
-    """Yield descriptions and contents of files that no `FileStorage` can write, given a valid file."""
+def torn_files(content: bytes) -> Iterator[tuple[str, bytes]]:
+    """Yield descriptions and contents of the files that a torn write of a valid file can leave."""
     size = len(content.rstrip())
     yield "it is empty", b""
     for length in sorted({1, size // 3, size // 2, size - 2, size - 1}):
         yield f"its last {len(content) - length} bytes are missing", content[:length]
     yield "its second half is null bytes", content[: size // 2].ljust(size, b"\0")
+
+
+def invalid_files(content: bytes) -> Iterator[tuple[str, bytes]]:
+    """Yield descriptions and contents of other files that no `FileStorage` can write."""
     yield "it contains invalid UTF-8", content.replace(b"one", b"o\xffe")
     yield "its whole text appears twice", content + content
     for text in _INVALID_FILES:

@@ -17,8 +17,8 @@ from autograder.suites.storage.checks.conformance import (
     has_inflated_version,
     put,
     quote,
-    unexpected,
 )
+from autograder.suites.storage.checks.json_file import broken_by_error
 from autograder.suites.storage.harness.crash_simulation import Files, files_of, record_steps
 from autograder.suites.storage.harness.interface import Contents, CrashStore, Entry
 from autograder.testkit import SimulatedDisk
@@ -132,7 +132,7 @@ class RecoveryChecker:
             recovered = await self._store.recover()
         except RPCError as error:
             self._store.record_crash(point.at, crash)
-            raise unexpected(error, "recover").broken(
+            raise broken_by_error(error, "recover", self._store.simulated).broken(
                 f"when {crash}, the storage failed to open: {error}{_at_risk(disk, point)}",
                 point.calls + self._store.last_call(),
             ) from None

@@ -7,9 +7,12 @@ from typing import Any
 
 from autograder.base.catalog import SUITES
 from autograder.checkers import Operation
+from autograder.cluster.runner.violation import attach_record
+from autograder.suites.storage.checks.json_file import broken_by_error
 from autograder.suites.storage.explanations import Causes
 from autograder.suites.storage.harness.interface import Entries, Entry
 from autograder.testkit import Cluster, Session
+from labs.node import RPCError
 
 APPS = SUITES / "storage" / "apps"
 STORAGE = {"$class": "storage/file.py:FileStorage"}
@@ -29,40 +32,38 @@ class NodeStorage:
         self.member = session.member
         self.simulated = session.member.disk
         causes = Causes(cluster, session)
-        cluster.trace.diagnoses += [causes.cite_requirement, causes.add_context]
+        cluster.trace.diagnoses += [causes.name_call, causes.add_context]
 
     async def open(self) -> None:
         """Create a new storage object on the disk, without closing an earlier one."""
-        await self._session.invoke("open", type=None)
+        await self._invoke("open", type=None)
 
     async def close(self) -> None:
         """Close the most recently created storage object."""
-        await self._session.invoke("close", type=Any)
+        await self._invoke("close", type=Any)
 
     async def get(self, key: str) -> Entry:
         """Return a key's value and version, or raise the storage's error."""
-        entry: Entry = await self._session.invoke("get", key, type=Entry)
+        entry: Entry = await self._invoke("get", key, type=Entry)
         return entry
 
     async def put(self, key: str, value: str, version: int) -> None:
         """Write a key if its version matches, or raise the storage's error."""
-        await self._session.invoke("put", key, value, version, type=Any)
+        await self._invoke("put", key, value, version, type=Any)
 
     async def items(self, *prefix: str) -> Entries:
         """Return all pairs of key and entry, or only those whose keys start with a prefix."""
-        entries: Entries = await self._session.invoke("items", *prefix, type=Entries)
+        entries: Entries = await self._invoke("items", *prefix, type=Entries)
         return entries
 
     async def items_before(self, key: str, value: str, version: int) -> Entries:
         """Call `items`, run this put, and only then iterate over the result and return its entries."""
-        entries: Entries = await self._session.invoke(
-            "items_before", key, value, version, type=Entries
-        )
+        entries: Entries = await self._invoke("items_before", key, value, version, type=Entries)
         return entries
 
     async def opens(self) -> bool:
         """Try to open the storage, and return whether that succeeded."""
-        opened: bool = await self._session.invoke("opens", type=bool)
+        opened: bool = await self._invoke("opens", type=bool)
         return opened
 
     @property
@@ -90,7 +91,7 @@ class NodeStorage:
 
     async def recover(self) -> dict[str, Entry]:
         """Reopen the storage, as after a kill, and return its entries."""
-        return dict(await self._session.invoke("recover", type=Entries))
+        return dict(await self._invoke("recover", type=Entries))
 
     async def kill(self) -> None:
         """Kill the node and restart it."""
@@ -101,6 +102,14 @@ class NodeStorage:
         """Kill the node, simulate a power failure on its disk, and restart it."""
         await self._cluster.lose_power(self.member)
         await self._cluster.restart(self.member)
+
+    async def _invoke(self, method: str, *args: Any, type: Any) -> Any:
+        """Call a method. Its error cites a requirement, in case the test doesn't expect it."""
+        try:
+            return await self._session.invoke(method, *args, type=type)
+        except RPCError as error:
+            attach_record(error, broken_by_error(error, method, self.simulated).record({}))
+            raise
 
 
 async def start_storage(cluster: Cluster) -> NodeStorage:

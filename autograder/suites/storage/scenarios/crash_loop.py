@@ -18,6 +18,7 @@ class CrashLoop:
 
     def __init__(self, cluster: Cluster, store: NodeStorage) -> None:
         self._store = store
+        self._random = cluster.random
         self._stored = Entry("", 0)
         self._countdown: int | None = None  # disk operations until the kill
         self._number = 0
@@ -29,7 +30,12 @@ class CrashLoop:
         self._countdown -= 1
         return GO if self._countdown >= 0 else DIE
 
-    async def crash_and_recover(self, operations: int, power: bool) -> None:
+    async def run(self, crashes: int) -> None:
+        """Crash at each disk operation in turn, half of the time with a power failure."""
+        for n in range(crashes):
+            await self._crash_and_recover(operations=n % 12, power=self._random.random() < 0.5)
+
+    async def _crash_and_recover(self, operations: int, power: bool) -> None:
         """Open the storage and put, kill it after `operations` disk operations, and check its recovery.
 
         If `power` is true, the crash is also a power failure.
