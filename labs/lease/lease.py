@@ -56,7 +56,7 @@ class Lease:
         raise NotImplementedError("Lease.acquire is not implemented")
 
     async def release(self) -> None:
-        """Release the lease. Do nothing if this object does not hold it or has lost it."""
+        """Release the lease. Do nothing if it has passed to another client."""
         # Why might the put be rejected, and does the reason matter?
         raise NotImplementedError("Lease.release is not implemented")
 

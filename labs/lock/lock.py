@@ -49,8 +49,7 @@ class Lock:
         raise NotImplementedError("Lock.acquire is not implemented")
 
     async def release(self) -> None:
-        """Release the lock. Do nothing if this object does not hold it."""
-        # Until step 3, only the holder calls this method.
+        """Release the lock, which this object holds."""
         raise NotImplementedError("Lock.release is not implemented")
 
     # Your code here.

@@ -87,7 +87,7 @@ class Lease:
         # END SOLUTION
 
     async def release(self) -> None:
-        """Release the lease. Do nothing if this object does not hold it or has lost it."""
+        """Release the lease. Do nothing if it has passed to another client."""
         # BEGIN SOLUTION: Why might the put be rejected, and does the reason matter?
         version = self._token
         if version:

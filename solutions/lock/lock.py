@@ -69,8 +69,8 @@ class Lock:
         # END SOLUTION
 
     async def release(self) -> None:
-        """Release the lock. Do nothing if this object does not hold it."""
-        # BEGIN SOLUTION: Until step 3, only the holder calls this method.
+        """Release the lock, which this object holds."""
+        # BEGIN SOLUTION
         version = self._held
         if version:
             # The next holder has a later version, so no retry of this put can free its lock.

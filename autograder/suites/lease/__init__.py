@@ -10,7 +10,9 @@ LONG = (
     "test_long_lease",
     "test_acquire_given_up",
     "test_names_are_independent",
+    "test_similar_names",
     "test_waiting_costs_little",
+    "test_few_requests",
     "test_killed_holder",
     "test_new_hold_of_the_same_client",
     "test_killed_while_they_waited",
@@ -26,4 +28,6 @@ LONG = (
     "test_late_look",
     "test_release_is_late",
     "test_many_want_a_lost_lease",
+    "test_races_for_long_leases",
+    "test_acquired_again_without_release",
 )

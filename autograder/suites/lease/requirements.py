@@ -1,7 +1,5 @@
 """The rules of the `lease` handout, and the requirements that the suite's checks cite."""
 
-from dataclasses import replace
-
 from autograder.testkit import Kind, Requirement, Rule
 
 DURATION = Rule("lease", "Duration", 1, guarantee="the lease's duration")
@@ -25,12 +23,6 @@ STILL_WAITS = Requirement(
     Kind.DEVIATION,
     "A client waits until the holder's lease has lasted its full duration.",
 )
-WINS_FIRST = Requirement(
-    DURATION,
-    Kind.SAFETY,
-    "An acquire returns only once the store has recorded this very acquisition.",
-    "the lease's duration",
-)
 ACQUIRES = Requirement(
     EXPIRY,
     Kind.PROGRESS,
@@ -41,12 +33,7 @@ KEEPS_POLLING = Requirement(
     EXPIRY,
     Kind.PROGRESS,
     "A waiting client polls at least every 5 s, so that it acquires a released lease in time.",
-)
-RELEASE_FREES = Requirement(
-    EXPIRY,
-    Kind.PROGRESS,
-    "The holder's release frees the lease in the store, so that a waiting client acquires it "
-    "within 5 s.",
+    clause="Long leases",
 )
 HIGHER_TOKEN = Requirement(
     TOKENS,
@@ -59,52 +46,35 @@ HANDLES_ERRORS = Requirement(
     Kind.ERROR,
     "Neither acquire nor release lets an exception of the clerk reach its caller.",
 )
-MAYBE_NOT_APPLIED = Requirement(
-    MAYBE,
-    Kind.SAFETY,
-    "A put that raises Maybe may have been rejected, so acquire finds out who holds the lease "
-    "before it returns.",
-    "the lease's duration",
-)
-# The same requirement, as the cause of two equal tokens.
-MAYBE_EARNS_NO_TOKEN = replace(MAYBE_NOT_APPLIED, guarantee=HIGHER_TOKEN.guarantee)
-MAYBE_APPLIED = Requirement(
-    MAYBE,
-    Kind.PROGRESS,
-    "A put that raises Maybe may have been applied, and acquire then recognizes that it holds the "
-    "lease.",
-)
-RELEASES_OWN = Requirement(
-    RELEASE,
-    Kind.SAFETY,
-    "A release frees only this object's own acquisition, and never the lease of another holder.",
-    "the lease's duration",
-)
-IDLE_RELEASE = Requirement(
-    RELEASE, Kind.PROGRESS, "A release does nothing if this object doesn't hold the lease."
-)
 RELEASE_RETURNS = Requirement(
     RELEASE,
     Kind.PROGRESS,
     "A release returns once this object no longer holds the lease, even if another client holds "
     "it.",
 )
-CANCELS_SAFELY = Requirement(
-    POLLING,
-    Kind.SAFETY,
-    "A canceled acquire never frees or takes a lease that another client holds.",
-    "the lease's duration",
+CANCEL_ENDS = Requirement(
+    RELEASE,
+    Kind.PROGRESS,
+    "A canceled acquire stops waiting for the lease.",
+    clause="Canceled acquire",
 )
-CANCEL_ENDS = Requirement(POLLING, Kind.PROGRESS, "A canceled acquire stops waiting for the lease.")
-REQUEST_RATE = Requirement(
-    POLLING, Kind.COST, "A waiting client sends the store at most 100 requests in any second."
+NO_BUSY_LOOP = Requirement(
+    POLLING,
+    Kind.COST,
+    "A waiting client sleeps between polls, and sends the store at most 1,500 requests per second.",
+)
+FEW_REQUESTS = Requirement(
+    POLLING,
+    Kind.COST,
+    "A waiting client sends the store at most 100 requests in any second.",
+    clause="Few requests",
 )
 INDEPENDENT_NAMES = Requirement(
+    NAMES, Kind.PROGRESS, "Leases with different names never block each other."
+)
+SIMILAR_NAMES = Requirement(
     NAMES,
     Kind.PROGRESS,
     "Leases with different names never block each other, however similar the names are.",
+    clause="Similar names",
 )
-
-# Causes that the lock's handout distinguishes, and this one does not; see `lock/explanations.py`.
-ONE_HOLDER = NO_TAKEOVER = FULL_DURATION
-UNIQUE_ID = RELEASE_COMPLETES = WINS_FIRST

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from random import Random
 
-from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness.holders import Holders
 from autograder.suites.lock.harness.clients import Client
 from autograder.suites.lock.scenarios.schedule import Schedule
@@ -13,7 +12,7 @@ from autograder.suites.lock.scenarios.schedule import Schedule
 class LeaseSchedule(Schedule):
     """A schedule whose calls `Holders` checks, and in which leases expire."""
 
-    kind, requirements = "lease", req
+    kind = "lease"
 
     def __init__(self, holders: Holders, maybe: bool = False) -> None:
         super().__init__(holders, holders.store, maybe)
@@ -43,7 +42,7 @@ class LeaseSchedule(Schedule):
             await self.complete(one, "acquire")
             await self.outwait(two)
             await self.complete(two, "release")
-            self.holders.remove(one)  # it may call acquire again without a release
+            await self.complete(one, "release")
         elif past == "expired":
             for client in (three, two, one):
                 await self.call(client, "acquire")

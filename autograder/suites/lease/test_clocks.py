@@ -61,6 +61,7 @@ async def test_clocks_of_two_nodes(cluster: Cluster) -> None:
         await holders.must_get(waiting, other, SHORT_LEASE + PROGRESS_LIMIT)
         await cluster.resume(holder.member)
         await holders.release(other, "a")
+        await holders.release(holder, "a")
 
 
 @points(3)

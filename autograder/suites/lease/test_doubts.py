@@ -6,12 +6,14 @@ import asyncio
 from functools import partial
 from typing import NamedTuple
 
+from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness.holders import SECONDS, STORE_LATENCY, Holders, start
 from autograder.suites.lease.scenarios import LeaseSchedule
 from autograder.suites.lock.harness.clients import Client
 from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES
 from autograder.suites.lock.scenarios.polling import skip_polling
-from autograder.suites.lock.scenarios.sweeps import sweep_canceled_races, sweep_pauses
+from autograder.suites.lock.scenarios.sweeps import sweep_pauses
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.stores.fake_store import (
     HandledRequest,
     ReplyMode,
@@ -20,7 +22,7 @@ from autograder.suites.support.stores.fake_store import (
     late_maybe_for,
     unreliable,
 )
-from autograder.testkit import Cluster, cases, enforces, points, rules, within
+from autograder.testkit import Cluster, cases, enforces, hardening, points, rules, within
 
 MANY_HOLDS = 515  # of two versions each; Python 3.15 can compare up to 1,024 with `is`
 
@@ -37,6 +39,8 @@ _RACES = {
         SECONDS, STORE_LATENCY, late_reply=True
     ),
     "the lease lasts 0.7 s": _Race(0.7, 0.007),
+}
+_LONG_RACES = {
     "the lease lasts 200.5 s, and puts raise Maybe": _Race(200.5, maybe=True),
     "the lease lasts 2,000 s": _Race(2_000.0),
     "the lease lasts 400 s, and each reply takes 12 s": _Race(400.0, 12.0),
@@ -62,21 +66,17 @@ async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
 @points(5)
 @enforces(1, 4)
 async def test_unreliable_store(cluster: Cluster) -> None:
-    """At most one client holds the lease, despite `Maybe`, delays, expiries and canceled acquires."""
+    """At most one client holds the lease, despite `Maybe` and delays."""
     holders = await start(cluster, ThrottlingStore(cluster, unreliable(cluster.random)), clients=4)
     holders.allow_for(latency=0.07)
     with cluster.network.rule(rules.delay(0.0, 0.02)):
         await holders.all_visit("a", 1.0)
-    await sweep_canceled_races(cluster, partial(LeaseSchedule, holders, maybe=True))
 
 
 @points(5)
-@enforces(2, 4)
+@enforces(1, 2, 4)
 async def test_many_want_a_lost_lease(cluster: Cluster) -> None:
-    """Clients that race for an expired lease acquire it in turn and in time, with or without `Maybe`.
-
-    Leases last from 0.7 s to 2,000 s, and replies take up to 12 s.
-    """
+    """Clients that race for an expired lease acquire it in turn and in time, with or without `Maybe`."""
     store = ThrottlingStore(cluster)
     holders = await start(cluster, store, clients=5, processes=5)
     one, *others = holders.clients
@@ -90,10 +90,21 @@ async def test_many_want_a_lost_lease(cluster: Cluster) -> None:
         await asyncio.sleep(0.1)
     limit = SECONDS + len(others) * (2 * holders.timeout + 1)  # an acquire, a hold and a release
     what = "all four clients have held the lease of the crashed holder"
-    await within(limit, asyncio.gather(*visits), what)
+    with req.ACQUIRES.checking():
+        await within(limit, asyncio.gather(*visits), what)
     for race in cases(cluster, _RACES):
-        if cluster.engine.virtual or race.seconds <= SECONDS:
-            await _race(holders, others[0], others[1:3], race)
+        await _race(holders, others[0], others[1:3], race)
+
+
+@hardening(1)
+@enforces(2, 4)
+@needs_virtual_time
+async def test_races_for_long_leases(cluster: Cluster) -> None:
+    """Clients acquire an expired lease in time, even if it lasts 2,000 s or each reply takes 12 s."""
+    holders = await start(cluster, ThrottlingStore(cluster), clients=3, processes=3)
+    holder, *others = holders.clients
+    for race in cases(cluster, _LONG_RACES):
+        await _race(holders, holder, others, race)
 
 
 async def _race(holders: Holders, holder: Client, clients: list[Client], case: _Race) -> None:
@@ -126,7 +137,8 @@ async def _race(holders: Holders, holder: Client, clients: list[Client], case: _
     race = asyncio.wait(racers, return_when=asyncio.FIRST_COMPLETED)
     what = "one of two waiting clients acquires the lease of the paused holder"
     limit = expiry - cluster.now + PROGRESS_LIMIT + 1.5 * late_reply
-    done, _ = await within(holders.extend(limit), race, what)
+    with req.ACQUIRES.checking():
+        done, _ = await within(holders.extend(limit), race, what)
     winner = next(task for task in racers if task in done)
     winner.result()
     await asyncio.sleep(2.0 if late_reply else 3 * latency)  # the loser sees the new holder
@@ -141,7 +153,7 @@ async def _race(holders: Holders, holder: Client, clients: list[Client], case: _
 
 
 @points(3)
-@enforces(4, 5)
+@enforces(1, 4, 5)
 async def test_release_is_late(cluster: Cluster) -> None:
     """A `release` whose put raises `Maybe` doesn't free a lease that another client has since acquired."""
     store = ThrottlingStore(cluster)

@@ -6,6 +6,7 @@ import asyncio
 from contextlib import suppress
 from functools import partial
 
+from autograder.base.wording import short
 from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness.holders import (
     EXPIRY_LIMIT,
@@ -15,14 +16,14 @@ from autograder.suites.lease.harness.holders import (
     start,
 )
 from autograder.suites.lease.scenarios import LeaseSchedule
-from autograder.suites.lock.harness.clients import NAMES
-from autograder.suites.lock.requirements import PROGRESS_LIMIT
+from autograder.suites.lock.harness.clients import SIMILAR_NAMES, Client
+from autograder.suites.lock.requirements import BUSY_RATE, PROGRESS_LIMIT
 from autograder.suites.lock.scenarios.polling import (
     check_rate_after_maybe,
     check_rate_after_races,
     skip_polling,
 )
-from autograder.suites.lock.scenarios.sweeps import sweep_cancellations
+from autograder.suites.lock.scenarios.sweeps import sweep_canceled_races, sweep_cancellations
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.stores.fake_store import (
     FakeStore,
@@ -30,7 +31,18 @@ from autograder.suites.support.stores.fake_store import (
     all_late,
     no_faults,
 )
-from autograder.testkit import Cluster, First, Message, cases, enforces, is_reply, points
+from autograder.testkit import (
+    Cluster,
+    First,
+    Message,
+    Requirement,
+    cases,
+    enforces,
+    hardening,
+    is_reply,
+    points,
+    within,
+)
 
 FAR_DELAY = 10.0  # seconds for which a waiter misses its polls
 RENEWAL_DELAYS = {
@@ -38,11 +50,11 @@ RENEWAL_DELAYS = {
     "the reply to a renewal's put, if any, is late at the release": "put_ok",
 }
 SHORT_LEASE, LONG_LEASE = 0.5, 300.0  # seconds
-MAX_REQUEST_RATE = 100  # requests per second from one waiting client
-NAME, SIMILAR_NAMES = "a/1", ("b", "", "A/1", "a/1 ", "a-1", "a_1", "a1")  # names of leases
+LOW_RATE = 100  # requests per second from one waiting client
+NAME = "orders"
 
 
-@points(5)
+@points(7)
 @enforces(2, 3)
 async def test_acquire_and_release(cluster: Cluster) -> None:
     """A released lease is free immediately, and each holder's token is higher than the previous one.
@@ -78,7 +90,7 @@ async def release_during_renewal(cluster: Cluster, holders: Holders, kind: str) 
     await holders.release(two, kind)
 
 
-@points(5)
+@points(8)
 @enforces(1, 3)
 async def test_many_clients(cluster: Cluster) -> None:
     """When six clients release their leases in time, at most one holds the lease at a time."""
@@ -99,32 +111,23 @@ async def _race_with_stale_read(holders: Holders) -> None:
 
 
 @points(4)
-@enforces(8)
+@enforces(1, 2, 8)
 async def test_names_are_independent(cluster: Cluster) -> None:
     """A held lease doesn't block leases with other names, and they don't affect its duration or release."""
     holders = await start(cluster, ThrottlingStore(cluster), clients=3)
-    for name in NAMES:
-        await holders.must_acquire(holders.clients[1], name)
-    for name in NAMES:
-        await holders.release(holders.clients[1], name)
     await _use_other_names(holders)
     await _expire_another_name(holders)
 
 
 async def _use_other_names(holders: Holders) -> None:
-    """Use leases with similar names and other durations, while one lease is held and released."""
-    cluster, store, (one, two, three) = holders.cluster, holders.store, holders.clients
-    earlier = {key for key, _ in store.contents()}
-    await holders.set_duration(LONG_LEASE)  # so that it outlasts the calls on the other names
-    await holders.must_acquire(two, NAME)
-    await holders.release(two, NAME)
+    """Use leases with other names and other durations, while one lease is held and released."""
+    cluster, (one, two, three) = holders.cluster, holders.clients
+    await holders.set_duration(2 * SECONDS)  # so that it outlasts the calls on the other names
     await holders.must_acquire(one, NAME)
-    stored = {key for key, _ in store.contents()}
     waiting = await holders.must_wait(three, NAME, cluster.now + 1)
     await holders.set_duration(SECONDS)
-    for name in (*SIMILAR_NAMES, *sorted(stored - earlier - {NAME})):
-        client = one if name == "b" else two  # `one` shares a process with the waiting client
-        await holders.must_acquire(client, name)
+    for client, name in ((two, "a"), (one, "b")):  # `one` shares a process with the waiting client
+        await _acquire_other(holders, client, name, req.INDEPENDENT_NAMES)
         await holders.release(client, name)
     await holders.set_duration(SHORT_LEASE)  # leases with other names may have other durations
     await holders.must_acquire(one, "short")
@@ -141,6 +144,15 @@ async def _use_other_names(holders: Holders) -> None:
     await holders.must_get(waiting, three)
 
 
+async def _acquire_other(
+    holders: Holders, client: Client, name: str, requirement: Requirement
+) -> None:
+    """Acquire a free lease while a lease with another name is held."""
+    what = f"{client.id} acquires the lease {short(name)}, which should be free"
+    with requirement.checking():
+        await within(holders.timeout, holders.acquire(client, name), what)
+
+
 async def _expire_another_name(holders: Holders) -> None:
     """Check that a lease lasts its full duration although its waiter has just seen another expire."""
     cluster, (one, two, three) = holders.cluster, holders.clients
@@ -154,10 +166,28 @@ async def _expire_another_name(holders: Holders) -> None:
     await holders.must_wait(three, "d", end - 0.1)
 
 
-@points(6)
-@enforces(5)
+@hardening(1)
+@enforces(2, 8)
+async def test_similar_names(cluster: Cluster) -> None:
+    """Leases with different names don't block each other, however similar the names are."""
+    store = ThrottlingStore(cluster)
+    holders = await start(cluster, store, clients=2, seconds=LONG_LEASE)
+    one, two = holders.clients
+    await holders.must_acquire(one, "a")
+    await holders.release(one, "a")
+    await holders.must_acquire(one, "a")
+    keys = {key for key, _ in store.contents()}
+    names = [*SIMILAR_NAMES, *sorted(keys - {"a", *SIMILAR_NAMES})]
+    for name in names:
+        await _acquire_other(holders, two, name, req.SIMILAR_NAMES)
+    for name in names:
+        await holders.release(two, name)
+
+
+@hardening(6)
+@enforces(1, 5)
 async def test_release_by_another(cluster: Cluster) -> None:
-    """`release` has no effect if the client never held the lease, canceled its `acquire` or has lost it."""
+    """`release` has no effect on a new object, after a canceled `acquire` or after a `release`."""
     store = ThrottlingStore(cluster)
     holders = await start(cluster, store, clients=3)
     one, two, three = holders.clients
@@ -175,23 +205,24 @@ async def test_release_by_another(cluster: Cluster) -> None:
     await holders.must_get(waiting, two)
 
 
-@points(2)
-@enforces(1, 7)
+@hardening(2)
+@enforces(1, 5)
 async def test_acquire_given_up(cluster: Cluster) -> None:
     """Neither a canceled `acquire` nor a later call on its object frees a lease that a client holds.
 
-    The cancellation can come at any message. The call must then end, and may block the lease only
-    until it expires.
+    The cancellation can come at any message, even after `Maybe`. The call must then end, and may
+    block the lease only until it expires.
     """
     holders = await start(cluster, ThrottlingStore(cluster), clients=3)
     await sweep_cancellations(cluster, partial(LeaseSchedule, holders))
+    await sweep_canceled_races(cluster, partial(LeaseSchedule, holders, maybe=True))
     one, two, three = holders.clients
     await holders.must_acquire(one, "a")
     await two.give_up("acquire_in_vain", "a", req.CANCEL_ENDS, EXPIRY_LIMIT)
     await holders.must_wait(three, "a", cluster.now + 0.5)
 
 
-@points(2)
+@hardening(2)
 @enforces(2)
 @needs_virtual_time
 async def test_long_lease(cluster: Cluster) -> None:
@@ -222,6 +253,26 @@ async def test_long_lease(cluster: Cluster) -> None:
 @points(4)
 @enforces(7)
 async def test_waiting_costs_little(cluster: Cluster) -> None:
+    """A waiting client sleeps between polls, even after lost races and after `Maybe`."""
+    holders = await start(cluster, FakeStore(cluster), clients=3)
+    one, two, _ = holders.clients
+    await holders.must_acquire(one, "a")
+    waiting = asyncio.create_task(holders.acquire(two, "a"))
+    with req.NO_BUSY_LOOP.checking(at_fault=two.id):
+        await holders.store.check_request_rate(BUSY_RATE, 1.25, two.member.id)
+    await _hand_over(holders, "a", waiting)
+    if cluster.engine.virtual:
+        await _check_rate_of_losers(holders, BUSY_RATE, req.NO_BUSY_LOOP)
+
+
+async def _check_rate_of_losers(holders: Holders, most: int, requirement: Requirement) -> None:
+    await check_rate_after_races(LeaseSchedule(holders), most, requirement)
+    await check_rate_after_maybe(LeaseSchedule(holders, maybe=True), most, requirement)
+
+
+@hardening(1)
+@enforces(7)
+async def test_few_requests(cluster: Cluster) -> None:
     """A waiting client sends the store at most 100 requests per second, however short the lease is.
 
     That also holds after a pause, around an expiry, after lost races and after `Maybe`.
@@ -236,8 +287,7 @@ async def test_waiting_costs_little(cluster: Cluster) -> None:
         await _wait_behind_short_leases(holders)
         await _wait_with_pauses(holders)
         await holders.set_duration(SECONDS)
-        await check_rate_after_races(LeaseSchedule(holders), MAX_REQUEST_RATE)
-        await check_rate_after_maybe(LeaseSchedule(holders, maybe=True), MAX_REQUEST_RATE)
+        await _check_rate_of_losers(holders, LOW_RATE, req.FEW_REQUESTS)
 
 
 async def _wait_behind_short_leases(holders: Holders) -> None:
@@ -276,8 +326,8 @@ async def _wait_with_pauses(holders: Holders) -> None:
 
 async def _check_rate(holders: Holders, seconds: float = 1.25) -> None:
     waiter = holders.clients[1]
-    with req.REQUEST_RATE.checking(at_fault=waiter.id):
-        await holders.store.check_request_rate(MAX_REQUEST_RATE, seconds, waiter.member.id)
+    with req.FEW_REQUESTS.checking(at_fault=waiter.id):
+        await holders.store.check_request_rate(LOW_RATE, seconds, waiter.member.id)
 
 
 async def _hand_over(holders: Holders, name: str, waiting: asyncio.Task[int]) -> None:

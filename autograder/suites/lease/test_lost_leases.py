@@ -6,13 +6,19 @@ import asyncio
 from functools import partial
 
 from autograder.suites.lease import requirements as req
-from autograder.suites.lease.harness.holders import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
+from autograder.suites.lease.harness.holders import (
+    EXPIRY_LIMIT,
+    SECONDS,
+    STORE_LATENCY,
+    Holders,
+    start,
+)
 from autograder.suites.lease.scenarios import LeaseSchedule
 from autograder.suites.lock.requirements import PROGRESS_LIMIT
 from autograder.suites.lock.scenarios.sweeps import sweep_pauses
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.stores.fake_store import Policy, ReplyMode, ThrottlingStore
-from autograder.testkit import Cluster, enforces, points
+from autograder.suites.support.stores.fake_store import Policy, ReplyMode, ThrottlingStore, all_late
+from autograder.testkit import Cluster, enforces, hardening, points
 
 SLOW = 0.4  # seconds per reply from a slow store
 SLOWER = 1.5
@@ -23,7 +29,7 @@ NEWCOMERS = 12  # clients that arrive one after another
 WAITERS = 70
 
 
-@points(6)
+@points(8)
 @enforces(1, 2)
 async def test_killed_holder(cluster: Cluster) -> None:
     """A waiter acquires a crashed holder's lease when it expires and not before, even on a slow store."""
@@ -74,7 +80,7 @@ async def test_newcomers(cluster: Cluster) -> None:
         )
 
 
-@points(2)
+@hardening(2)
 @enforces(2)
 async def test_killed_while_they_waited(cluster: Cluster) -> None:
     """Dozens of waiters block no other lease, and once they crash, they delay no later client."""
@@ -109,7 +115,7 @@ async def test_hold_between_two_looks(cluster: Cluster) -> None:
     await holders.must_get(waiting, two, EXPIRY_LIMIT)
 
 
-@points(2)
+@points(3)
 @enforces(3)
 async def test_late_answer(cluster: Cluster) -> None:
     """A client whose reply arrives after its lease has expired never returns the new holder's token."""
@@ -137,7 +143,7 @@ def delay_applied_puts(seconds: float) -> Policy:
     return lambda asked: ReplyMode(late=seconds if asked.applied else STORE_LATENCY)
 
 
-@points(2)
+@points(4)
 @enforces(1, 3, 5)
 @needs_virtual_time
 async def test_still_after_the_put(cluster: Cluster) -> None:
@@ -146,7 +152,7 @@ async def test_still_after_the_put(cluster: Cluster) -> None:
     await sweep_pauses(cluster, partial(LeaseSchedule, holders))
 
 
-@points(5)
+@points(7)
 @enforces(2, 3)
 async def test_late_holder(cluster: Cluster) -> None:
     """The resource rejects the token of a holder that was paused for longer than its lease."""
@@ -167,7 +173,7 @@ async def test_late_holder(cluster: Cluster) -> None:
 
 
 @points(7)
-@enforces(5)
+@enforces(1, 5)
 async def test_late_release(cluster: Cluster) -> None:
     """Releasing a lease that has passed to another client has no effect."""
     holders = await start(cluster, ThrottlingStore(cluster), clients=3, latency=STORE_LATENCY)
@@ -188,29 +194,34 @@ async def test_late_release(cluster: Cluster) -> None:
 async def test_lost_and_acquired_again(cluster: Cluster) -> None:
     """A client that has lost its lease must wait to acquire it again, and receives a new token.
 
-    That also holds if it first calls `release`, and the put raises `Maybe`.
+    That also holds if the put of its late `release` raises `Maybe`.
     """
     holders = await start(cluster, ThrottlingStore(cluster), clients=2, latency=STORE_LATENCY)
-    one, two = holders.clients
+    one = holders.clients[0]
     await holders.must_acquire(one, "a")
-    for releases in (False, True):
-        await cluster.pause(one.member)
-        await holders.must_acquire(two, "a", EXPIRY_LIMIT)
-        await cluster.resume(one.member)
-        end = cluster.now + 2
-        if releases:  # the put is rejected, but raises Maybe
-            holders.store.policy = lambda asked: ReplyMode(maybe=True, late=STORE_LATENCY)
-            await holders.release(one, "a")
-            holders.set_latency(STORE_LATENCY)
-        waiting = await holders.must_wait(one, "a", end)
-        await holders.release(two, "a")
-        await holders.must_get(waiting, one)
-        await holders.must_use(one, "a")
-    await asyncio.sleep(SECONDS + 1)
-    # It may wait, because it may have renewed the lease. If it returns, it needs a new token.
-    done, _ = await asyncio.wait([asyncio.create_task(holders.acquire(one, "a"))], timeout=1)
-    for task in done:
-        task.result()
+    for policy in (all_late(STORE_LATENCY), lambda _: ReplyMode(maybe=True, late=STORE_LATENCY)):
+        await _lose_lease(holders)
+        holders.store.policy = policy
+        await holders.release(one, "a")
+        holders.set_latency(STORE_LATENCY)
+        await _acquire_again(holders)
+
+
+async def _lose_lease(holders: Holders) -> None:
+    """Pause the first client until the second has taken over its lease."""
+    one, two = holders.clients
+    await holders.cluster.pause(one.member)
+    await holders.must_acquire(two, "a", EXPIRY_LIMIT)
+    await holders.cluster.resume(one.member)
+
+
+async def _acquire_again(holders: Holders) -> None:
+    """Check that the first client waits for the second one's release, and gets a valid token."""
+    one, two = holders.clients
+    waiting = await holders.must_wait(one, "a", holders.cluster.now + 2)
+    await holders.release(two, "a")
+    await holders.must_get(waiting, one)
+    await holders.must_use(one, "a")
 
 
 @points(6)
@@ -230,3 +241,19 @@ async def test_new_hold_of_the_same_client(cluster: Cluster) -> None:
     await holders.still_waits(waiting, two, end - 0.1)
     await cluster.crash(one.member)
     await holders.must_get(waiting, two, EXPIRY_LIMIT)
+
+
+@hardening(1)
+@enforces(1, 3)
+async def test_acquired_again_without_release(cluster: Cluster) -> None:
+    """A client that doesn't release its expired lease can acquire it again, and receives a new token."""
+    holders = await start(cluster, ThrottlingStore(cluster), clients=2, latency=STORE_LATENCY)
+    one = holders.clients[0]
+    await holders.must_acquire(one, "a")
+    await _lose_lease(holders)
+    await _acquire_again(holders)
+    await asyncio.sleep(SECONDS + 1)
+    # It may wait, because it may have renewed the lease. If it returns, it needs a new token.
+    done, _ = await asyncio.wait([asyncio.create_task(holders.acquire(one, "a"))], timeout=1)
+    for task in done:
+        task.result()

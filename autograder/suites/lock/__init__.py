@@ -13,6 +13,8 @@ LONG = (
     "test_one_client_and_an_unreliable_store",
     "test_the_store_says_who_holds_a_lock",
     "test_names_are_independent",
+    "test_similar_names",
+    "test_many_objects",
     "test_acquire_was_refused",
     "test_nested",
     "test_acquire_was_done",
@@ -26,7 +28,8 @@ LONG = (
     "test_wait_given_up",
     "test_release_twice",
     "test_release_given_up",
-    "test_stores_are_independent",
     "test_pace",
     "test_waiting_costs_little",
+    "test_quick_turns",
+    "test_few_requests",
 )

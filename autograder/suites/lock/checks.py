@@ -13,7 +13,7 @@ from autograder.suites.lock.harness.clients import Client, last_acquire
 from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES
 from autograder.suites.support.operations.traffic import Traffic
 from autograder.suites.support.stores.fake_store import SPIN
-from autograder.testkit import Cluster, within
+from autograder.testkit import Cluster, Requirement, within
 
 _POLL_INTERVAL = 0.05  # seconds between checks for a livelock
 
@@ -41,7 +41,8 @@ class MutualExclusion:
         now = self._cluster.now
         if occupant := self.occupants.get(name):
             other = occupant.client
-            raise req.ONE_HOLDER.broken(
+            broken = req.ONE_HOLDER if other.member.running else req.NO_TAKEOVER
+            raise broken.broken(
                 f"{client.id} acquired the lock {short(name)} at {now:.4f} s, although {other.id} "
                 f"has held it since {occupant.since:.4f} s and has not called release",
                 [last_acquire(self._cluster, holder, name) for holder in (other, client)],
@@ -58,6 +59,7 @@ async def detect_livelock(
     traffic: Traffic,
     holder: Callable[[], Client | None],
     describe_waiters: Callable[[], str],
+    acquires: Requirement,
 ) -> None:
     """End the run early if the store keeps replying to every client, but the lock stays unused."""
     history = cluster.history
@@ -82,7 +84,8 @@ async def detect_livelock(
             pending = [n for n, each in enumerate(history) if each.returned is None]
             if pending and all(traffic.replies[n] >= REPLIES for n in pending):
                 try:
-                    await within(PROGRESS_LIMIT, progress(calls), describe_waiters)
+                    with acquires.checking():
+                        await within(PROGRESS_LIMIT, progress(calls), describe_waiters)
                 except AssertionError as error:
                     cluster.engine.fail(error)
             await asyncio.sleep(_POLL_INTERVAL)

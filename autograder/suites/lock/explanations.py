@@ -11,18 +11,14 @@ from typing import NamedTuple
 
 from autograder.base.wording import short
 from autograder.checkers import MAYBE, Operation
-from autograder.cluster.runner.violation import record_of, timed_out
+from autograder.cluster.runner.violation import timed_out
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.harness.clients import CANCELED
-from autograder.suites.lock.requirements import (
-    NO_DEFINITE_ERROR,
-    PROGRESS_LIMIT,
-    SharedRequirements,
-)
-from autograder.suites.support.explanations.causes import cites, evidence_of
+from autograder.suites.lock.requirements import NO_DEFINITE_ERROR, SharedRequirements
+from autograder.suites.support.explanations.causes import Cause, cites, evidence_of
 from autograder.suites.support.explanations.last_requests import brief, describe_requests
-from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire
-from autograder.testkit import Message, Requirement
+from autograder.suites.support.operations.wire import Call, StoreBody, Wire
+from autograder.testkit import Message
 
 _SETTLED = 2_000_000  # microseconds in which a client should have acted on a reply
 # The microseconds after which each of these operations cancels its acquire.
@@ -35,29 +31,24 @@ _PHASES = (
 )
 
 
-def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
-    """Return the mistake behind a failure of lab `lock`. A wait for a busy lock does not break rule 2."""
-    causes = Causes(wire, req)
-    if cites(error, req.PACE):
-        # Each acquire sleeps for 0.25 s after its put, so the lock changes hands too rarely.
-        return Mistake(req.PACE, causes.slowest_turn())
-    if cites(error, req.FINISHES):
-        # c1's acquire polls without a pause, and no client takes the free lock.
-        return causes.blame(req.FINISHES, "", evidence_of(error)[0], sure=False)
-    mistake = causes.find(error)
-    if mistake is None or mistake.requirement is not req.ACQUIRES:
-        return mistake
-    since = wire.cluster.engine.now - PROGRESS_LIMIT * 1e6
-    acquires = [each for each in wire.cluster.history if each.name == "acquire"]
-    middle = since + PROGRESS_LIMIT * 1e6 / 2  # a busy lock was acquired in both halves
-    busy = {each.args for each in acquires if each.returned and since < each.returned <= middle}
-    busy &= {each.args for each in acquires if each.returned and each.returned > middle}
-    overdue = {each.args for each in acquires if each.returned is None and each.invoked <= since}
-    if not busy or overdue - busy:
-        return mistake
-    # c3 waits past the deadline while c1 and c2 keep passing the lock to each other.
-    turn = causes.slowest_turn() or mistake.proof
-    return Mistake(req.FINISHES, f"The lock was still changing hands. {turn}".strip())
+def find_cause(wire: Wire, error: Exception) -> Cause | None:
+    """Return the cause of a failure of lab `lock`."""
+    causes, evidence = Causes(wire, req), evidence_of(error)
+    if cites(error, req.PACE, req.QUICK_TURNS):
+        # Each acquire sleeps for seconds after its put, so the lock changes hands too rarely.
+        return Cause(causes.slowest_turn())
+    if cites(error, req.ONE_HOLDER, req.NO_TAKEOVER) and are_two_acquires(evidence):
+        # c1's acquire returns, and c2's returns before c1 has called release.
+        return causes.two_holders(*evidence)
+    if cites(error, req.RELEASE_FREES) and evidence:
+        # c1's release returns without a put.
+        return causes.blame("", evidence[0])
+    return causes.find(error)
+
+
+def are_two_acquires(evidence: tuple[Operation, ...]) -> bool:
+    """Return whether a check has highlighted exactly two calls of `acquire`."""
+    return [each.name for each in evidence] == ["acquire"] * 2
 
 
 class Write(NamedTuple):
@@ -91,7 +82,7 @@ class Write(NamedTuple):
 
 
 class Causes:
-    """The search for the mistake behind a failed run."""
+    """The search for the cause of a failed run."""
 
     def __init__(self, wire: Wire, requirements: SharedRequirements) -> None:
         self._wire, self._req, self._history = wire, requirements, wire.cluster.history
@@ -102,47 +93,44 @@ class Causes:
         is_fake = wire.server not in wire.cluster.members
         self._has_proof = is_fake and all(call.operation for call in wire.calls)
 
-    def find(self, error: Exception) -> Mistake | None:
-        """Return the mistake that the puts prove, or else list the failed call's last requests."""
-        req, evidence = self._req, evidence_of(error)
-        if timed_out(error) and record_of(error) is None:
+    def find(self, error: Exception) -> Cause | None:
+        """Return the cause of a long wait, or else list the failed call's last requests."""
+        shared, evidence = self._req, evidence_of(error)
+        if cites(error, req.FINISHES):
+            if evidence:
+                # c1's acquire polls without a pause, and no client takes the free lock.
+                return self.blame("", evidence[0], sure=False)
+            # c3 waits past the deadline while c1 and c2 keep passing the lock to each other.
+            return Cause(f"The lock was still changing hands. {self.slowest_turn()}".strip())
+        of_release = cites(error, shared.RELEASE_RETURNS)
+        if timed_out(error) and not (of_release or cites(error, shared.CANCEL_ENDS)):
             # c2 calls acquire, and is still waiting at the test's deadline.
-            return self._long_wait()
-        if cites(error, req.ONE_HOLDER) and [each.name for each in evidence] == ["acquire"] * 2:
-            # c1's acquire returns, and c2's returns before c1 has called release.
-            return self.two_holders(*evidence)
-        if cites(error, NO_DEFINITE_ERROR) and evidence:
-            # c1's release puts on an old version, and raises PreconditionFailed. That concerns the
-            # rule about Maybe only if one of c1's puts has raised Maybe, as before a retry.
-            client = evidence[0].client
-            is_retry = any(each.maybe and each.operation.client == client for each in self._writes)
-            return self.blame(
-                req.HANDLES_ERRORS if is_retry else NO_DEFINITE_ERROR, "", evidence[0]
-            )
-        # c1's put raises Maybe, and so does its acquire. The check has found the rule already, so
+            cause = self._long_wait()
+            return cause._replace(leads=bool(cause.at_fault))
+        # c1's put raises Maybe, and so does its acquire. The check's message says that already, so
         # only the call's requests are added.
-        of_release = cites(error, req.RELEASE_RETURNS, req.RELEASE_FREES)
-        cited = of_release or cites(error, req.HANDLES_ERRORS, req.REQUEST_RATE, req.KEEPS_POLLING)
+        of_error = cites(error, shared.HANDLES_ERRORS, NO_DEFINITE_ERROR)
+        of_polls = cites(error, shared.NO_BUSY_LOOP, shared.FEW_REQUESTS, shared.KEEPS_POLLING)
         calls = evidence or self._pending("release" if of_release else "acquire")
-        return self.blame(cited, "", calls[0]) if cited and calls else None
+        return self.blame("", calls[0]) if calls and (of_release or of_error or of_polls) else None
 
-    def blame(self, broken: Requirement, proof: str, call: Operation, sure: bool = True) -> Mistake:
-        """Return a mistake that lists a call's last requests and, if `sure`, blames its client."""
+    def blame(self, proof: str, call: Operation, sure: bool = True) -> Cause:
+        """Return a cause that lists a call's last requests and, if `sure`, blames its client."""
         requests = describe_requests(self._wire, call, describe(call))
         text = f"{proof}.\n{requests}".strip() if proof else requests
         if any(each.lost and each.body.type == "put" for each in self._calls(call)):
             text += "\nThe clerk must raise Maybe if its retry of a put is rejected."
         if sure and self._has_proof:
-            return Mistake(broken, text, call.client, rejected=call)
-        return Mistake(broken, text, rejected=call)
+            return Cause(text, call.client, rejected=call)
+        return Cause(text, rejected=call)
 
     # ---- two holders -----------------------------------------------------------------------------
 
-    def two_holders(self, first: Operation, second: Operation) -> Mistake:
+    def two_holders(self, first: Operation, second: Operation) -> Cause:
         """Explain why two acquires have both returned."""
         if not self._has_proof:
             # The student's own server may have replied PutOk to both clients' puts of version 0.
-            return self.blame(self._req.ONE_HOLDER, "", second)
+            return self.blame("", second)
         return (
             self._intrusion(first)
             or self._intrusion(second)
@@ -151,13 +139,13 @@ class Causes:
             or self._takeover(first, second)
         )
 
-    def _intrusion(self, holder: Operation) -> Mistake | None:
+    def _intrusion(self, holder: Operation) -> Cause | None:
         """Find a put by anything but an acquire that replaced the holder's value.
 
         Only the first applied put after the holder's own matters, because a correct client may take
         the lock once that put has freed it. If the holder has no put, its call's start counts instead.
         """
-        req, own = self._req, _of(holder, self._applied)
+        own = _of(holder, self._applied)
         since = own[-1].now if own else holder.invoked
         keys = {call.body.key for call in self._calls(holder)}
         write = next((w for w in self._applied if w.now > since and w.body.key in keys), None)
@@ -171,11 +159,11 @@ class Causes:
                 # c1's release returns while its put is in flight. c1's next acquire reads its own
                 # ID and returns. The put then frees the lock, and c2 acquires it.
                 proof = f"{write}. Meanwhile, its next acquire returned without an applied put"
-                return self.blame(req.RELEASE_COMPLETES, proof, culprit)
-            if own and (mistake := self._unearned(released)):
+                return self.blame(proof, culprit)
+            if own and (cause := self._unearned(released)):
                 # c2's put is applied. c1's is not, but its acquire returns anyway. c1's release
                 # then frees c2's lock, and c3 acquires it. The mistake is in c1's acquire.
-                return mistake
+                return cause
             if not own or write.now < (holder.returned or 0) or released is holder:
                 # A holder may free its own lock, or hand it over: c1's release puts c2's ID, and
                 # c2's acquire returns without a put.
@@ -187,20 +175,33 @@ class Causes:
             # c2's release puts "", which is applied but raises Maybe. c1 acquires the lock, and c2
             # repeats the put with the new version.
             proof += ". Its earlier put had raised Maybe, but had been applied too"
-        broken = {"release": req.RELEASES_OWN, "forget": req.NO_TAKEOVER}
-        mistake = self.blame(broken.get(culprit.name, req.CANCELS_SAFELY), proof, culprit)
-        return mistake._replace(rejected=[write.message, culprit])
+        cause = self.blame(proof, culprit)
+        return cause._replace(rejected=[write.message, culprit])
 
-    def _unearned(self, acquire: Operation) -> Mistake | None:
-        """Explain an acquire that returned although none of its puts was applied."""
-        if any(write.now <= (acquire.returned or 0) for write in _of(acquire, self._applied)):
+    def trusted_maybe(self, acquire: Operation) -> Cause | None:
+        """Explain an acquire that returned right after a rejected put had raised `Maybe`."""
+        puts = _of(acquire, self._writes)
+        if self._has_won(acquire) or not (puts and puts[-1].maybe):
             return None
-        req, puts, calls = self._req, _of(acquire, self._writes), self._calls(acquire)
-        if puts and puts[-1].maybe and calls[-1].body.type == "put":
-            # c1 and c2 both put on version 0. c2's put is rejected and raises Maybe, and its
-            # acquire returns without a get.
-            proof = f"{puts[-1]}. It then returned without another request"
-            return self.blame(req.MAYBE_NOT_APPLIED, proof, acquire)
+        if self._calls(acquire)[-1].body.type != "put":
+            return None
+        # c1 and c2 both put on version 0. c2's put is rejected and raises Maybe, and its acquire
+        # returns without a get.
+        proof = (
+            f"{puts[-1]}. It then returned without another request to find out who the holder is"
+        )
+        return self.blame(proof, acquire)
+
+    def _has_won(self, acquire: Operation) -> bool:
+        return any(write.now <= (acquire.returned or 0) for write in _of(acquire, self._applied))
+
+    def _unearned(self, acquire: Operation) -> Cause | None:
+        """Explain an acquire that returned although none of its puts was applied."""
+        if self._has_won(acquire):
+            return None
+        if cause := self.trusted_maybe(acquire):
+            return cause
+        puts, calls = _of(acquire, self._writes), self._calls(acquire)
         # c2's put raises PreconditionFailed, or c2 sends no put, and its acquire returns anyway.
         proof = f"{acquire.client}'s acquire returned "
         proof += "although its put was not applied" if puts else "without sending a put"
@@ -216,21 +217,20 @@ class Causes:
             if puts and puts[-1].body.value == read.value and owner.client != acquire.client:
                 # c1 puts the ID "1". c2's put of "1" is rejected, and c2 reads "1" as its own ID.
                 both = f"{other} and {acquire.client} (in {acquire.node})"
-                mistake = self.blame(req.UNIQUE_ID, f"{both} both put {brief(read.value)}", acquire)
-                return mistake._replace(moment=calls[0].sent, rejected=[puts[-1].message, acquire])
+                proof = f"{both} both put {brief(read.value)}, so that value identifies no holder"
+                cause = self.blame(proof, acquire)
+                return cause._replace(moment=calls[0].sent, rejected=[puts[-1].message, acquire])
             # c2 reads c1's ID again and again, and finally gives up waiting and returns.
             proof += f", after reading {brief(read.value)}, which {other} had stored"
-        return self.blame(req.WINS_FIRST, proof, acquire)
+        return self.blame(proof, acquire)
 
-    def _takeover(self, first: Operation, second: Operation) -> Mistake:
+    def _takeover(self, first: Operation, second: Operation) -> Cause:
         """Explain two acquires whose puts were both applied."""
-        req = self._req
         wins = [write for each in (first, second) for write in _of(each, self._applied)[-1:]]
         if len(wins) < 2 or wins[0].body.key != wins[1].body.key:
             # c1 and c2 each create a key of their own for the same lock.
-            return self.blame(req.ONE_HOLDER, ". ".join(map(str, wins)), second, sure=False)
-        # c1 puts its ID as version 1. c2 reads it, and puts its own ID on version 1. If c1 has
-        # crashed in between, the broken rule is the one about crashed holders.
+            return self.blame(". ".join(map(str, wins)), second, sure=False)
+        # c1 puts its ID as version 1. c2 reads it, and puts its own ID on version 1.
         earlier = min(wins, key=lambda write: write.found)
         successor = earlier.body.key, earlier.found + 1
         later = next(w for w in self._applied if (w.body.key, w.found) == successor)
@@ -239,43 +239,40 @@ class Causes:
             f"{taker.client} put {brief(later.body.value)} over the value that {owner.client} "
             f"had stored as version {later.found}, {(later.now - earlier.now) / 1e6:.3f} s earlier"
         )
-        broken = req.ONE_HOLDER if self._is_running(owner) else req.NO_TAKEOVER
-        mistake = self.blame(broken, proof, taker, self._is_claim(later))
-        return mistake._replace(rejected=[later.message, taker])
+        cause = self.blame(proof, taker, self._is_claim(later))
+        return cause._replace(rejected=[later.message, taker])
 
     # ---- long waits ------------------------------------------------------------------------------
 
-    def _long_wait(self) -> Mistake:
+    def _long_wait(self) -> Cause:
         """Explain why an acquire has missed its deadline."""
-        req, now, waiters = self._req, self._wire.cluster.engine.now, self._pending("acquire")
+        now, waiters = self._wire.cluster.engine.now, self._pending("acquire")
         if not waiters:
             # The deadline has passed while no running client was in acquire.
-            return Mistake(req.ACQUIRES)
+            return Cause()
         waiter = min(reversed(waiters), key=self._has_holder)
         if not self._has_proof:
             # The student's own server or clerk may have kept the client waiting.
-            return self.blame(req.ACQUIRES, "", waiter)
+            return self.blame("", waiter)
         if not (calls := self._calls(waiter)):
             # c1's acquire sleeps past the deadline before its first get.
-            return Mistake(
-                req.ACQUIRES, f"{describe(waiter)} has sent no request.", rejected=waiter
-            )
+            return Cause(f"{describe(waiter)} has sent no request.", rejected=waiter)
         key = ([call for call in calls if call.body.type == "get"] or calls)[-1].body.key
         if not (writes := [write for write in self._applied if write.body.key == key]):
             # c1's gets keep raising KeyDoesNotExist, and it never puts.
             proof = f"No put has created the key {short(key)}"
-            return self.blame(req.ACQUIRES, proof, waiter, sure=False)
+            return self.blame(proof, waiter, sure=False)
         if not (own := [write for write in writes if write.operation.args == waiter.args]):
             # c1 holds the lock "a". c2's acquire of "a " strips the name, and polls the key "a".
             both = f"{describe(writes[-1].operation)} and {describe(waiter)}"
             proof = f"{both} use the same key {short(key)}"
-            return self.blame(req.INDEPENDENT_NAMES, proof, waiter)
+            return self.blame(proof, waiter)
         # Leases that their owners do not recognize expire and replace each other.
         for write in takewhile(lambda w: w.maybe and w.operation in waiters, reversed(writes)):
             if now - write.now > _SETTLED:
                 # c1's put is applied but raises Maybe. c1 then waits for its own ID to go away.
-                proof = f"{write}. That acquire is still waiting"
-                return self.blame(req.MAYBE_APPLIED, proof, write.operation)
+                proof = f"{write}. That acquire is still waiting, although its own put has won"
+                return self.blame(proof, write.operation)
             now = write.now
         # c1's release puts "free", and the next acquire keeps waiting for "".
         proof = f"The key last changed when {own[-1]}"
@@ -283,21 +280,21 @@ class Causes:
             # c1's release puts c1's ID again.
             proof += ", but left the value unchanged"
         waiter = own[-1].operation if own[-1].operation in waiters else waiter
-        return self._wrong_release(own[-1]) or self.blame(req.ACQUIRES, proof, waiter, sure=False)
+        return self._wrong_release(own[-1]) or self.blame(proof, waiter, sure=False)
 
-    def _wrong_release(self, last: Write) -> Mistake | None:
+    def _wrong_release(self, last: Write) -> Cause | None:
         """Find a release that should have undone the last put, or should not have sent it."""
         writer = last.operation
         if writer.name == "release" and not self._acquires[id(writer)]:
             # The lock is free. c1 calls release without an acquire, and puts its ID.
-            return self.blame(self._req.IDLE_RELEASE, f"{last}, although it held nothing", writer)
+            return self.blame(f"{last}, although it held nothing", writer)
         for release in self._history:
             if release.returned is not None and self._acquires.get(id(release)) is writer:
                 # c1 acquires the lock. Its release returns without a put, or after a rejected one.
                 proof = f"{describe(release)} returned, but the store has received no put from it"
                 if puts := _of(release, self._writes):
                     proof = str(puts[-1])
-                return self.blame(self._req.RELEASE_FREES, proof, release)
+                return self.blame(proof, release)
         return None
 
     def slowest_turn(self) -> str:

@@ -7,6 +7,7 @@ from autograder.base.failure import INVARIANTS
 from autograder.testkit import Kind, Requirement, Rule
 
 PROGRESS_LIMIT = 5.0  # seconds to acquire a free lock or to release a held one
+BUSY_RATE = 1_500  # requests per second that only a client without any sleep exceeds
 REPLIES = 30  # replies of a slow store by which a deadline is extended
 
 MUTUAL_EXCLUSION = Rule("lock", "Mutual exclusion", 1)
@@ -23,28 +24,22 @@ ONE_HOLDER = Requirement(
     "No client acquires a lock until its holder has called release.",
     "mutual exclusion",
 )
-WINS_FIRST = Requirement(
-    MUTUAL_EXCLUSION,
-    Kind.SAFETY,
-    "An acquire returns only once the store names this Lock object, and no other, as the holder.",
-    "mutual exclusion",
-)
 INDEPENDENT_NAMES = Requirement(
     MUTUAL_EXCLUSION,
     Kind.PROGRESS,
     "Locks with different names never block each other.",
     clause="Different names",
 )
+SIMILAR_NAMES = Requirement(
+    MUTUAL_EXCLUSION,
+    Kind.PROGRESS,
+    "Locks with different names never block each other, however similar the names are.",
+    clause="Similar names",
+)
 ACQUIRES = Requirement(
     PROGRESS,
     Kind.PROGRESS,
     "A waiting client acquires a free lock within 5 s, plus the time that the store takes.",
-)
-INDEPENDENT_STORES = Requirement(
-    PROGRESS,
-    Kind.PROGRESS,
-    "Locks in different stores never block each other, even if they have the same name.",
-    clause="Different stores",
 )
 FINISHES = Requirement(
     None,
@@ -63,53 +58,23 @@ HANDLES_ERRORS = Requirement(
 )
 # Without a Maybe, the mistake may be a wrong version as well as a missing `except`.
 NO_DEFINITE_ERROR = Requirement(None, Kind.ERROR, HANDLES_ERRORS.expected)
-MAYBE_NOT_APPLIED = Requirement(
-    MAYBE,
-    Kind.SAFETY,
-    "A put that raises Maybe may have been rejected, so acquire finds out who holds the lock "
-    "before it returns.",
-    "mutual exclusion",
-)
-MAYBE_APPLIED = Requirement(
-    MAYBE,
-    Kind.PROGRESS,
-    "A put that raises Maybe may have been applied, and acquire then recognizes that it holds the "
-    "lock.",
-)
 NO_TAKEOVER = Requirement(
     CRASHED_HOLDER,
     Kind.SAFETY,
-    "A lock stays held even if its holder has crashed or has discarded the Lock object.",
+    "A lock stays held even if its holder has crashed.",
     "mutual exclusion",
 )
-RELEASES_OWN = Requirement(
+CANCEL_ENDS = Requirement(
     RELEASE,
-    Kind.SAFETY,
-    "A release frees only this object's own acquisition, and never the lock of another holder.",
-    "mutual exclusion",
-)
-RELEASE_COMPLETES = Requirement(
-    RELEASE,
-    Kind.SAFETY,
-    "A release returns only after its put has reached the store, so that the put cannot free a "
-    "later acquisition.",
-    "mutual exclusion",
-    clause="Finished release",
-)
-CANCELS_SAFELY = Requirement(
-    RELEASE,
-    Kind.SAFETY,
-    "A canceled acquire never frees or overwrites a lock that another acquire has obtained.",
-    "mutual exclusion",
+    Kind.PROGRESS,
+    "A canceled acquire stops waiting for the lock.",
     clause="Canceled acquire",
 )
-CANCEL_ENDS = Requirement(RELEASE, Kind.PROGRESS, "A canceled acquire stops waiting for the lock.")
 RELEASE_FREES = Requirement(
     RELEASE,
     Kind.PROGRESS,
     "When the holder's release returns, the lock is free in the store or has passed to another "
     "client.",
-    clause="Finished release",
 )
 REPEATED_RELEASE_FREES = Requirement(
     RELEASE,
@@ -118,30 +83,40 @@ REPEATED_RELEASE_FREES = Requirement(
     "or has passed to another client.",
     clause="Canceled release",
 )
-IDLE_RELEASE = Requirement(
-    RELEASE, Kind.PROGRESS, "A release does nothing if this object doesn't hold the lock."
-)
 RELEASE_RETURNS = Requirement(
     RELEASE,
     Kind.PROGRESS,
     "A release returns within 5 s, plus the time that the store takes.",
 )
-REQUEST_RATE = Requirement(
-    POLLING, Kind.COST, "A waiting client sends the store at most 200 requests in any second."
+NO_BUSY_LOOP = Requirement(
+    POLLING,
+    Kind.COST,
+    "A waiting client sleeps between polls, and sends the store at most 1,500 requests per second.",
+)
+FEW_REQUESTS = Requirement(
+    POLLING,
+    Kind.COST,
+    "A waiting client sends the store at most 200 requests in any second.",
+    clause="Few requests",
 )
 PACE = Requirement(
     POLLING,
     Kind.COST,
+    "Ten clients that each hold the lock for 10 ms together acquire it at least five times in 20 s.",
+)
+QUICK_TURNS = Requirement(
+    POLLING,
+    Kind.COST,
     "Ten clients that each hold the lock for 10 ms together acquire it at least five times per "
     "second.",
+    clause="Quick turns",
 )
 STORES_ID = Requirement(
     HOLDER_ID,
     Kind.DEVIATION,
     "Each Lock object stores an ID that no other has, in its own process or in another.",
 )
-# The same requirement, as the cause of two observed holders.
-UNIQUE_ID = replace(STORES_ID, kind=Kind.SAFETY, guarantee="mutual exclusion")
+MANY_IDS = replace(STORES_ID, rule=MUTUAL_EXCLUSION, clause="Many objects")
 
 
 class SharedRequirements(Protocol):
@@ -149,19 +124,8 @@ class SharedRequirements(Protocol):
 
     ACQUIRES: Requirement
     CANCEL_ENDS: Requirement
-    CANCELS_SAFELY: Requirement
+    FEW_REQUESTS: Requirement
     HANDLES_ERRORS: Requirement
-    IDLE_RELEASE: Requirement
-    INDEPENDENT_NAMES: Requirement
     KEEPS_POLLING: Requirement
-    MAYBE_APPLIED: Requirement
-    MAYBE_NOT_APPLIED: Requirement
-    NO_TAKEOVER: Requirement
-    ONE_HOLDER: Requirement
-    RELEASE_COMPLETES: Requirement
-    RELEASE_FREES: Requirement
+    NO_BUSY_LOOP: Requirement
     RELEASE_RETURNS: Requirement
-    RELEASES_OWN: Requirement
-    REQUEST_RATE: Requirement
-    UNIQUE_ID: Requirement
-    WINS_FIRST: Requirement

@@ -1,4 +1,4 @@
-"""Tests with long-held locks, crashed holders, and releases by clients that don't hold the lock."""
+"""Tests with slow and crashed holders, and hardening tests with stray releases and canceled calls."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from functools import partial
 from itertools import product
 
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.harness.critical_sections import CriticalSections, start
+from autograder.suites.lock.harness.critical_sections import start
 from autograder.suites.lock.requirements import PROGRESS_LIMIT
 from autograder.suites.lock.scenarios.polling import skip_polling
 from autograder.suites.lock.scenarios.schedule import LockSchedule, Schedule
@@ -25,7 +25,7 @@ from autograder.suites.support.stores.fake_store import (
     always_maybe,
     no_faults,
 )
-from autograder.testkit import Cluster, enforces, points, rules, within
+from autograder.testkit import Cluster, enforces, hardening, points, rules, within
 
 LONG_HOLD = 30.0  # seconds
 LATENCY = 0.03  # seconds per reply during the long hold
@@ -37,7 +37,7 @@ HOUR = 3_000.0  # seconds; close to an hour
 FAR_DELAY = 10.0  # seconds
 
 
-@points(3)
+@points(10)
 @enforces(1, 2)
 async def test_long_hold(cluster: Cluster) -> None:
     """A lock stays with its holder whichever client is paused, and is free for all once it is released.
@@ -65,45 +65,27 @@ async def test_long_hold(cluster: Cluster) -> None:
     visit = asyncio.create_task(sections.visit(three, "a", PROGRESS_LIMIT + 1))
     await asyncio.sleep(PROGRESS_LIMIT)
     await cluster.resume(two.member)
-    await within(3 * sections.timeout, entering, sections.describe_waiters)
-    await sections.leave(two, "a")
-    await within(3 * sections.timeout, visit, sections.describe_waiters)
+    with req.ACQUIRES.checking():
+        await within(3 * sections.timeout, entering, sections.describe_waiters)
+        await sections.leave(two, "a")
+        await within(3 * sections.timeout, visit, sections.describe_waiters)
     await sections.must_enter(one, "a")
     if cluster.engine.virtual:
         store.policy = no_faults
         sections.allow_for(latency=0)
-        await _pass_hours(cluster, sections)
+        await sections.leave(one, "a")
         await sweep_pauses(cluster, partial(LockSchedule, sections, store))
 
 
-async def _pass_hours(cluster: Cluster, sections: CriticalSections) -> None:
-    """Check the usual deadlines after objects have held, awaited or not used a lock for an hour."""
-    one, two, _ = sections.clients
-    await sections.must_enter(one, "unused")
-    await sections.leave(one, "unused")
-    await sections.must_enter(one, "awaited")
-    entering = await sections.must_wait(two, "awaited", 0.1)
-    await skip_polling(cluster, HOUR, two.member)
-    await sections.still_waits(two, "awaited", entering, 0.1)
-    await sections.leave(one, "awaited")
-    await sections.must_get(two, "awaited", entering)
-    await sections.leave(two, "awaited")
-    await sections.leave(one, "a")
-    for name in ("a", "awaited", "unused"):
-        await sections.must_enter(one, name)
-        await sections.leave(one, name)
-
-
-@points(3)
-@enforces(4)
+@points(9)
+@enforces(1, 4)
 @needs_virtual_time
 async def test_killed_holder(cluster: Cluster) -> None:
-    """No client acquires a lock whose holder has discarded it or crashed, because it may only be slow."""
+    """No client acquires a lock whose holder has crashed, because the holder may only be slow."""
     cluster.same_pids = True
     sections = await start(cluster, ThrottlingStore(cluster), clients=3, processes=2)
     one, two, neighbor = sections.clients
     await sections.must_enter(one, "a")
-    await one.invoke("forget", "a")
     await sections.must_wait(neighbor, "a", 1.0)
     await cluster.crash(one.member)
     entering = await sections.must_wait(two, "a", POLLING_TIME)
@@ -128,7 +110,7 @@ async def test_killed_after_the_release(cluster: Cluster) -> None:
     await sections.must_enter(two, "a")
 
 
-@points(1)
+@hardening(1)
 @enforces(1, 2, 5)
 @needs_virtual_time
 async def test_far_away_from_the_store(cluster: Cluster) -> None:
@@ -151,7 +133,7 @@ async def test_far_away_from_the_store(cluster: Cluster) -> None:
     await sweep_timeouts(cluster, partial(LockSchedule, sections, store))
 
 
-@points(2)
+@hardening(2)
 @enforces(1, 5)
 async def test_wait_given_up(cluster: Cluster) -> None:
     """Neither a canceled `acquire` nor a later call on its object frees a lock that a client holds.
@@ -169,8 +151,8 @@ async def test_wait_given_up(cluster: Cluster) -> None:
     await sections.must_wait(three, "a", 0.2)
 
 
-@points(4)
-@enforces(5)
+@hardening(4)
+@enforces(1, 5)
 async def test_release_by_another(cluster: Cluster) -> None:
     """Releasing a lock that the client doesn't hold has no effect, even after a canceled `acquire`."""
     sections = await start(cluster, ThrottlingStore(cluster), clients=3)
@@ -190,8 +172,8 @@ async def test_release_by_another(cluster: Cluster) -> None:
     await sections.must_wait(one, "a", 0.5)
 
 
-@points(4)
-@enforces(5)
+@hardening(4)
+@enforces(1, 5)
 async def test_release_twice(cluster: Cluster) -> None:
     """A repeated `release` frees no other client's lock, even after `Maybe` or a cancellation."""
     store = ThrottlingStore(cluster)
@@ -216,7 +198,7 @@ async def test_release_twice(cluster: Cluster) -> None:
 
 
 async def _release_after_the_next_holder(schedule: Schedule) -> None:
-    """Cancel the release, and repeat it if a rival gets the lock. Rule 5 promises only safety here."""
+    """Cancel the release, and repeat it if a rival gets the lock. This checks only safety."""
     one, two, three = schedule.clients
     await one.invoke("ignore_errors", schedule.name)
     await schedule.cancel(one)
@@ -230,7 +212,7 @@ async def _release_after_the_next_holder(schedule: Schedule) -> None:
     schedule.close()
 
 
-@points(2)
+@hardening(2)
 @enforces(1, 5)
 @needs_virtual_time
 async def test_release_given_up(cluster: Cluster) -> None:
@@ -252,7 +234,7 @@ async def _acquire_after_the_next_holder(schedule: Schedule) -> None:
     await schedule.deliver(one)
     await schedule.call(two, "acquire")
     await schedule.call(one, "acquire" if two in schedule.holders else "release")
-    if one in schedule.canceled:  # it is still cleaning up, and may keep the lock (rule 7)
+    if one in schedule.canceled:  # it is still cleaning up, and may keep the lock
         schedule.clients.remove(one)
     await schedule.finish()
 

@@ -141,7 +141,7 @@ async def test_release_was_done(cluster: Cluster) -> None:
 
 
 @points(6)
-@enforces(3, 5)
+@enforces(1, 3, 5)
 @enforces(section="What must always hold")
 async def test_release_is_late(cluster: Cluster) -> None:
     """A `release` whose put raises `Maybe` doesn't free a lock that another client has since acquired."""

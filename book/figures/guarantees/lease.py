@@ -59,9 +59,7 @@ GUARANTEES = {
         "delay": shown("test_many_want_a_lost_lease", unseen=ANSWERS_LATE),
         "partition": no("no test of this lab partitions the network"),
         "pause": shown("test_late_holder"),
-        "client": shown(
-            "test_killed_holder", "test_killed_while_they_waited", "test_many_want_a_lost_lease"
-        ),
+        "client": shown("test_killed_holder", "test_many_want_a_lost_lease"),
         **none(FORGETFUL, "server", "power", "disk"),
         "clock": shown("test_calendar_jumps_back"),
     },

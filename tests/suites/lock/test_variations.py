@@ -10,7 +10,7 @@ import pytest
 from autograder.suites.lease import test_doubts, test_leases, test_lost_leases
 from autograder.suites.lock import test_holders, test_locks, test_maybe, test_pace
 from autograder.testing import lock as harness
-from autograder.testing import run_test
+from autograder.testing import run_test, suite_of
 from tests.helpers import run_on, write_root
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 from tests.steps.programs import write_program
@@ -56,6 +56,40 @@ def test_a_put_may_be_repeated_until_its_outcome_is_definite(file, test, tmp_pat
     assert_passes(test, tmp_path, {file: replaced(solution(file), UNTIL_DEFINITE)})
 
 
+SLEEPS_AFTER_EVERY_ATTEMPT = """
+import random
+
+
+class {name}({name}):
+    async def _try_put(self, holder, version):
+        try:
+            await self._clerk.put(self._name, holder, version)
+        except (PreconditionFailed, Maybe):
+            pass
+        await asyncio.sleep(POLL)
+
+    async def release(self):
+        holder, version = await self._read()
+        if holder == self._holder_id:
+            await self._try_put(_FREE, version)
+"""
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("lab", ["lock", "lease"])
+@pytest.mark.parametrize("poll", [0.001, 1.0])
+def test_the_core_accepts_any_usual_sleep(lab: str, poll: float, tmp_path: Path) -> None:
+    file = f"{lab}/{lab}.py"
+    program = solution(file) + SLEEPS_AFTER_EVERY_ATTEMPT.format(name=lab.title())
+    program = program.replace("holder_id = uuid4().hex", "holder_id = self._holder_id = ID()")
+    program += f"POLL = {poll}\nID = lambda: str(random.randrange(10**6))\n"
+    root = write_root(tmp_path, {file: program})
+
+    outcomes = {name: run_on(root, test, host="inline") for name, test in suite_of(lab).items()}
+
+    assert {name: each.seen for name, each in outcomes.items() if each.failure} == {}
+
+
 @pytest.mark.parametrize("test", [test_locks.test_nested, test_locks.test_many_clients])
 def test_every_turn_may_take_four_seconds(test, tmp_path: Path) -> None:
     lock = replaced(solution("lock/lock.py"), ("POLL = 0.02", "POLL = 4"))
@@ -90,7 +124,7 @@ def test_one_task_may_send_the_requests_of_several_locks(tmp_path: Path) -> None
         ("_clerk = clerk", "_clerk = Queued(clerk)"),
         ("version = self._held", "await asyncio.sleep(0.1); version = self._held"),
     )
-    assert_passes(test_pace.test_pace, tmp_path, {"lock/lock.py": lock + QUEUED_CLERK})
+    assert_passes(test_pace.test_quick_turns, tmp_path, {"lock/lock.py": lock + QUEUED_CLERK})
 
 
 def test_a_slow_reply_does_not_count_as_a_pause_between_polls(tmp_path: Path) -> None:
@@ -109,7 +143,7 @@ def test_a_waiter_may_send_a_seconds_requests_in_one_burst(tmp_path: Path) -> No
         ("seen_at = None, 0.0", "seen_at, polls = None, 0.0, 0"),
         ("else:\n", "else:\n                POLL = 0 if (polls := polls + 1) % 80 else 1\n"),
     )
-    assert_passes(test_leases.test_waiting_costs_little, tmp_path, {"lease/lease.py": lease})
+    assert_passes(test_leases.test_few_requests, tmp_path, {"lease/lease.py": lease})
 
 
 def test_a_lease_may_sleep_before_its_first_request(tmp_path: Path) -> None:
@@ -152,7 +186,7 @@ class Lock(Lock):
 CLEANS_UP_SLOWLY = """
 class Lock(Lock):
     async def acquire(self):
-        assert not self._held or (await self._read())[1] > self._held, "see rule 7"
+        assert not self._held or (await self._read())[1] > self._held, "it may still hold the lock"
         await super().acquire()
 
     async def release(self):
@@ -227,7 +261,7 @@ def test_equal_tokens_are_not_labeled_as_a_short_lease(tmp_path: Path) -> None:
     outcome = run_on(root, test_doubts.test_every_put_is_a_maybe, host="inline")
     assert "expected a higher token" in outcome.seen
     assert outcome.failure.guarantee == "the order of fencing tokens"
-    assert outcome.failure.rule.key == "4"
+    assert "raised Maybe. It then returned" in outcome.seen
 
 
 def test_an_escaping_rejection_is_not_blamed_on_maybe(tmp_path: Path) -> None:

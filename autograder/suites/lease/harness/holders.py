@@ -9,7 +9,7 @@ from typing import Literal
 from autograder.base.catalog import SUITES
 from autograder.suites.lease import requirements as req
 from autograder.suites.lease.checks import Grant, check_duration, check_token, was_overtaken
-from autograder.suites.lease.explanations import find_mistake
+from autograder.suites.lease.explanations import find_cause
 from autograder.suites.lease.harness.resource import Resource
 from autograder.suites.lock.harness.clients import CLERK, Client, last_acquire
 from autograder.suites.lock.harness.contenders import HOLD_TIME, Contenders
@@ -26,6 +26,8 @@ STORE_LATENCY = 0.1  # seconds per reply from a moderately slow store
 
 class Holders(Contenders):
     """A group of clients that use leases, with a record of every acquisition."""
+
+    requirements = req
 
     def __init__(
         self, cluster: Cluster, store: FakeStore, clients: list[Client], seconds: float = SECONDS
@@ -145,7 +147,8 @@ class Holders(Contenders):
         """Acquire the lease, which must succeed within `limit` seconds, and return its token."""
         state = "should be free" if limit == PROGRESS_LIMIT else f"expires after {self.seconds:g} s"
         what = f"{client.id} acquires the lease {name!r}, which {state}"
-        return await within(self.extend(limit), self.acquire(client, name), what)
+        with req.ACQUIRES.checking():
+            return await within(self.extend(limit), self.acquire(client, name), what)
 
     async def must_wait(self, client: Client, name: str, until: float) -> asyncio.Task[int]:
         """Start an `acquire`, check that it still waits at the time `until`, and return its task."""
@@ -169,7 +172,8 @@ class Holders(Contenders):
     ) -> int:
         """Wait for a pending `acquire`, which must succeed within `limit` seconds, and return its token."""
         what = f"the waiting client {client.id} acquires the {self.seconds:g} s lease"
-        return await within(self.extend(limit), acquiring, what)
+        with req.ACQUIRES.checking():
+            return await within(self.extend(limit), acquiring, what)
 
     def _put_times(self, client: Client, since: float) -> list[float]:
         """Return the times of the applied puts from the client's process. Each may start a lease."""
@@ -193,7 +197,7 @@ async def start(
         "resource": Resource(cluster).id,
         "seconds": seconds,
     }
-    explain_failures(cluster, store.id, find_mistake)
+    explain_failures(cluster, store.id, find_cause)
     sessions = await cluster.clients(clients, LEASES, processes, **options)
     for session in sessions:
         cluster.set_label(session, "client")

@@ -25,10 +25,6 @@ class Locks(Contender):  # type: ignore[misc]
         for lock in [self._create(name), self._create(name)]:
             await lock.acquire()
 
-    async def switch_store(self, store: str) -> None:
-        """Give the objects that are created from now on a clerk for another store."""
-        self._clerk = type(self._clerk)(self._node, store)
-
     async def wait_in_vain(self, name: str) -> None:
         """Start an `acquire` and cancel it after 0.1 s. If it succeeds before then, release the lock."""
         with suppress(asyncio.TimeoutError):

@@ -16,7 +16,7 @@ CANCELED = "canceled"  # the applications' result for a call that the test has c
 CLERK = f"{SUITES}/support/apps/store_clerk.py:StoreClerk"
 _DEFINITE_ERRORS = KeyDoesNotExist.code, PreconditionFailed.code
 # Names that a program may confuse if it normalizes, escapes, truncates or hashes them.
-NAMES = (
+SIMILAR_NAMES = (
     *("b", "", " ", "a ", " a", "A", "aa", "ab", "ba", "lock", "a\n", '"a"', "a/", "/a", "./a"),
     *(f"a{sign}b" for sign in (*"/:._-|, \\", "//", "  ", "%2F")),
     *("\xe1", "a\u0301", "\u9501", "\u9375", "00", "plumless", "buckeroo"),

@@ -8,11 +8,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from contextlib import suppress
+from functools import partial
 from typing import Any
 
 from autograder.suites.lock.checks import detect_livelock
 from autograder.suites.lock.harness.clients import Client
-from autograder.suites.lock.requirements import PROGRESS_LIMIT
+from autograder.suites.lock.requirements import FINISHES, PROGRESS_LIMIT, SharedRequirements
 from autograder.suites.support.operations.traffic import Traffic
 from autograder.testkit import Cluster
 
@@ -24,6 +25,8 @@ _GLANCE = 0.05  # seconds for which a final check tries a lock
 
 class Contenders:
     """The base class for a group of clients that compete for locks or leases."""
+
+    requirements: SharedRequirements
 
     def __init__(self, cluster: Cluster, clients: list[Client]) -> None:
         self.cluster = cluster
@@ -74,24 +77,31 @@ class Contenders:
         """
         finished, began = asyncio.gather(*visits), self.cluster.now
         traffic = Traffic(self.cluster)
+        acquires, holder = self.requirements.ACQUIRES, partial(self.holder, name)
         watchdog = asyncio.create_task(
-            detect_livelock(self.cluster, traffic, lambda: self.holder(name), self.describe_waiters)
+            detect_livelock(self.cluster, traffic, holder, self.describe_waiters, acquires)
         )
         try:
             left = max(limit, self.timeout) if extends else limit
             while left > _TICK and not finished.done():
                 await asyncio.wait([finished], timeout=left)
-                last = max((o.returned or o.invoked for o in self.cluster.history), default=0) / 1e6
-                left = last + self.timeout - self.cluster.now if extends else 0
+                left = self._time_until_stall() if extends else 0
             return await asyncio.wait_for(finished, 0)
         except TimeoutError:
-            raise AssertionError(
+            # A client may lose every race, so only a lock that no client takes breaks a rule.
+            broken = FINISHES if self._time_until_stall() > _TICK else acquires
+            raise broken.broken(
                 f"timed out after {self.cluster.now - began:g} s; expected: {self.describe_waiters()}"
             ) from None
         finally:
             finished.cancel()
             watchdog.cancel()
             self.cluster.trace.watchers.remove(traffic.count)
+
+    def _time_until_stall(self) -> float:
+        """Return the seconds until no call has begun or ended for `timeout` seconds."""
+        last = max((o.returned or o.invoked for o in self.cluster.history), default=0) / 1e6
+        return last + self.timeout - self.cluster.now
 
     async def _try_last_lock(self, acquire: Callable[[Client, str], Awaitable[object]]) -> None:
         """Let an idle client try the lock that was used last, so that the last calls are checked too."""

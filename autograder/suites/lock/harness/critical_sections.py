@@ -10,7 +10,7 @@ from autograder.base.wording import short
 from autograder.checkers import Lock
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.checks import MutualExclusion
-from autograder.suites.lock.explanations import find_mistake
+from autograder.suites.lock.explanations import find_cause
 from autograder.suites.lock.harness.clients import CANCELED, CLERK, Client
 from autograder.suites.lock.harness.contenders import HOLD_TIME, Contenders
 from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES
@@ -38,6 +38,8 @@ class CriticalSections(Contenders):
         timeout: The seconds that a client may take to acquire a free lock or to release one.
         waits: The waiting time of every completed `acquire`.
     """
+
+    requirements = req
 
     def __init__(self, cluster: Cluster, clients: list[Client]) -> None:
         super().__init__(cluster, clients)
@@ -117,11 +119,9 @@ class CriticalSections(Contenders):
 
     async def must_get(self, client: Client, name: str, entering: asyncio.Task[None]) -> None:
         """Wait for a pending `acquire` of a lock that is now free, which must succeed within `timeout`."""
-        await within(
-            self.timeout,
-            entering,
-            f"{client.id} acquires the lock {short(name)}, which no client holds",
-        )
+        what = f"{client.id} acquires the lock {short(name)}, which no client holds"
+        with req.ACQUIRES.checking():
+            await within(self.timeout, entering, what)
 
     def describe_waiters(self) -> str:
         """Return the clause for a timeout message, which lists the waiting clients and holders."""
@@ -163,7 +163,7 @@ async def start_on_store(
     If `share` is true, all clients in a process use the same clerk.
     """
     options: dict[str, Any] = {"store": store, "clerk": clerk, "share": share}
-    explain_failures(cluster, store, find_mistake)
+    explain_failures(cluster, store, find_cause)
     sessions = await cluster.clients(clients, LOCKS, processes, **options)
     for session in sessions:
         cluster.set_label(session, "client")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.lock import requirements as req
 from autograder.suites.lock.harness.critical_sections import start_resending
 from autograder.testkit import Cluster, scenario, within
 
@@ -18,5 +19,6 @@ async def two_clients(cluster: Cluster) -> None:
     """
     _, sections = await start_resending(cluster, 2)
     visits = asyncio.gather(*(sections.visit(client, "a") for client in sections.clients))
-    await within(_LIMIT, visits, sections.describe_waiters)
+    with req.ACQUIRES.checking():
+        await within(_LIMIT, visits, sections.describe_waiters)
     sections.check()

@@ -7,7 +7,7 @@ import asyncio
 from autograder.suites.lock.scenarios.schedule import Schedule
 from autograder.suites.lock.scenarios.sweeps import lose_races
 from autograder.suites.support.scenarios.scripts import script
-from autograder.testkit import Cluster, Member
+from autograder.testkit import Cluster, Member, Requirement
 
 
 async def skip_polling(cluster: Cluster, seconds: float, *processes: Member) -> None:
@@ -19,15 +19,15 @@ async def skip_polling(cluster: Cluster, seconds: float, *processes: Member) -> 
         await cluster.resume(process)
 
 
-async def check_rate_after_races(schedule: Schedule, most: int) -> None:
+async def check_rate_after_races(schedule: Schedule, most: int, requirement: Requirement) -> None:
     """Check that a client that has lost many races sends at most `most` requests per second."""
     with script(schedule.cluster):
         await lose_races(schedule)
-        await _check_rate(schedule, most)
+        await _check_rate(schedule, most, requirement)
         await schedule.finish()
 
 
-async def check_rate_after_maybe(schedule: Schedule, most: int) -> None:
+async def check_rate_after_maybe(schedule: Schedule, most: int, requirement: Requirement) -> None:
     """Check the rate of a client whose rejected put raised `Maybe`, and leave it waiting.
 
     Its call bypasses the harness, because other tests check the outcome.
@@ -42,13 +42,13 @@ async def check_rate_after_maybe(schedule: Schedule, most: int) -> None:
         async with schedule.healed(rival):
             await schedule.call(rival, "acquire")
         await schedule.deliver(loser, 2)
-        await _check_rate(schedule, most)
+        await _check_rate(schedule, most, requirement)
         schedule.close()
 
 
-async def _check_rate(schedule: Schedule, most: int) -> None:
+async def _check_rate(schedule: Schedule, most: int, requirement: Requirement) -> None:
     waiter = schedule.clients[0]
     schedule.log(f"{waiter.id} polls a store that replies promptly")
     async with schedule.healed(*schedule.clients):
-        with schedule.requirements.REQUEST_RATE.checking(at_fault=waiter.id):
+        with requirement.checking(at_fault=waiter.id):
             await schedule.store.check_request_rate(most, 1.25, waiter.member.id)

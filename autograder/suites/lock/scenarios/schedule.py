@@ -18,7 +18,7 @@ from autograder.suites.lock import requirements as req
 from autograder.suites.lock.harness.clients import Client
 from autograder.suites.lock.harness.contenders import Contenders
 from autograder.suites.lock.harness.critical_sections import CriticalSections
-from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES, SharedRequirements
+from autograder.suites.lock.requirements import PROGRESS_LIMIT, REPLIES
 from autograder.suites.support.operations.traffic import HOP, Traffic
 from autograder.suites.support.scenarios.scripts import log_step
 from autograder.suites.support.stores.fake_store import (
@@ -48,11 +48,11 @@ class Schedule(ABC):
     """
 
     kind: str
-    requirements: SharedRequirements
     expiry = 0.0  # seconds for which a client that holds nothing may still block the others
 
     def __init__(self, group: Contenders, store: FakeStore, maybe: bool = False) -> None:
         self.cluster, self.store, self.clients = group.cluster, store, group.clients[:3]
+        self.requirements = group.requirements
         self.name = f"{self.kind} {len(self.cluster.history)}"
         self.pending: dict[Client, str] = {}
         self.holders: list[Client] = []
@@ -247,13 +247,14 @@ class Schedule(ABC):
                 what = f"{client.id}'s {call} of {lock} returns"
                 await self.cluster.until(has_returned, limit, what)
         what = f"a waiting client acquires {lock}, which no running client holds"
-        await self.cluster.until(has_returned, limit, what)
+        with self.requirements.ACQUIRES.checking():
+            await self.cluster.until(has_returned, limit, what)
 
 
 class LockSchedule(Schedule):
     """A schedule whose calls `CriticalSections` checks."""
 
-    kind, requirements = "lock", req
+    kind = "lock"
 
     def __init__(self, sections: CriticalSections, store: FakeStore, maybe: bool = False) -> None:
         super().__init__(sections, store, maybe)

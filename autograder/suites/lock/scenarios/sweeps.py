@@ -148,7 +148,8 @@ async def lose_races(schedule: Schedule) -> None:
     await schedule.call(loser, "acquire", 0)
     what = f"{loser.id} tries to acquire the free {schedule.kind} {schedule.name!r}"
     for remaining in reversed(range(_LOST_RACES)):
-        await within(schedule.limit + REPLIES * delay, reach_put(), what)
+        with schedule.requirements.ACQUIRES.checking():
+            await within(schedule.limit + REPLIES * delay, reach_put(), what)
         began, steps = cluster.now, len(cluster.trace.script)
         await schedule.call(rival, "acquire")
         if remaining and rival in schedule.holders:

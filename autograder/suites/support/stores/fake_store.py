@@ -25,7 +25,7 @@ from labs.node import MalformedRequest, Unavailable
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 
 _NOTABLE_DELAY = 0.4  # seconds from which a report lists a late reply as a fault
-SPIN = 300  # requests of one operation in a second, which no handout allows
+SPIN = 300  # requests of one operation in a second, from which it is costly to simulate
 _THROTTLE = 0.1  # seconds
 _MAYBE_STREAK, _MAYBE_PERIOD = 10, 0.5  # the puts in a row, or the seconds, that a fault lasts
 

@@ -8,7 +8,7 @@ from labs.node import KeyDoesNotExist, PreconditionFailed
 
 POLL = 4.9  # rule 2 allows 5 s
 RETRY = 4.7  # and 5 s more after a Maybe
-LINGER = 0.16  # rule 6 allows 0.2 s for a whole turn
+LINGER = 0.16  # hardening allows 0.2 s for a whole turn
 
 
 class Lock:
