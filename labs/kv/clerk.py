@@ -24,8 +24,7 @@ class Clerk:
     async def put(self, key: str, value: str, version: int) -> None:
         """Set the key's value if its version is `version`. Version 0 creates the key.
 
-        The put is applied at most once. After an attempt has timed out, this method never raises
-        `Unavailable` or another definite error that the earlier attempt could contradict.
+        The put is applied at most once.
 
         Raises:
             KeyDoesNotExist: The key is missing and `version` is not 0. Nothing changed.

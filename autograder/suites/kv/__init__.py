@@ -1,8 +1,8 @@
 """The suite of the `kv` lab, a versioned key/value store.
 
-Each program is judged by the messages that it received and sent. `checks.py` judges a clerk's calls,
-which can fail a run whose history is correct. A server's replies are searched only after a failure, by
-`explanations/wrong_replies.py`.
+Each program is judged by the messages that it received and sent: `checks/replies.py` judges the server's
+replies, and `checks/calls.py` a clerk's outcomes. `checks/invariants.py` runs both after each scripted
+operation, so a safety failure cites the message that proves it.
 
 `harness/attempts.py` scripts the faults of a clerk's attempts, and `scenarios/generated.py` generates a
 server's requests and a clerk's overlapping calls.
@@ -24,15 +24,11 @@ LONG = (
     "test_busy_server",
     "test_canceled_calls",
     "test_clerk_changes_no_text",
-    "test_clerks_of_different_servers",
     "test_doubt_ends_with_its_put",
     "test_far_server",
     "test_keys_are_independent",
     "test_killed_clients",
-    "test_large_values",
     "test_memory_of_many_clients",
-    "test_memory_of_missing_keys",
-    "test_nonsense",
     "test_one_request_is_enough",
     "test_overtaken_put",
     "test_pace",
@@ -40,6 +36,7 @@ LONG = (
     "test_server_hears_and_is_not_heard",
     "test_server_is_heard_and_does_not_hear",
     "test_puts_of_others_are_seen",
+    "test_shared_clerk",
     "test_silent_server_is_not_hammered",
     "test_two_hundred_losses",
 )

@@ -26,12 +26,6 @@ DOCUMENTED_OUTCOME = Requirement(
     Kind.ERROR,
     "An operation returns its result, or raises the error that the handout specifies.",
 )
-SAME_STRINGS = Requirement(
-    STRINGS,
-    Kind.SAFETY,
-    "Each key keeps its own value, and no string changes on the way, even an empty or a long one.",
-    "data integrity",
-)
 RIGHT_REJECTION = Requirement(
     CONDITIONAL_PUTS,
     Kind.DEVIATION,
@@ -75,20 +69,9 @@ ATOMIC_WRITE = Requirement(
 ONE_WINNER = Requirement(
     ONE_VALUE,
     Kind.SAFETY,
-    "Of concurrent puts with the same version, only one succeeds: the server checks the version, "
-    "writes the value and increments the version in one atomic step.",
+    "Of concurrent puts with the same version, only one succeeds, because the version check "
+    "and the write are one atomic step.",
     "linearizability",
-)
-INDEPENDENT_KEYS = Requirement(
-    STRINGS,
-    Kind.SAFETY,
-    "An operation on one key affects no other key.",
-    "data integrity",
-)
-REJECTS_INVALID = Requirement(
-    CONDITIONAL_PUTS,
-    Kind.DEVIATION,
-    "The server rejects an invalid request with the matching error.",
 )
 SERVER_REPLIES = Requirement(
     None, Kind.PROGRESS, "The server replies to every request without delay."
@@ -99,12 +82,6 @@ BOUNDED_MEMORY = Requirement(
     "The server keeps only each key's latest value and version: no overwritten values, and "
     "nothing about clients or earlier requests.",
 )
-FORGETS_MISSING_KEYS = Requirement(
-    MEMORY,
-    Kind.COST,
-    "The server keeps nothing for a key that doesn't exist, not even an empty entry or a lock.",
-    clause="Missing keys",
-)
 
 # The clerk
 KEEPS_RETRYING = Requirement(
@@ -113,29 +90,22 @@ KEEPS_RETRYING = Requirement(
     "The clerk retries until it receives a reply, and never raises CallTimeout.",
 )
 RETRY_INTERVAL = Requirement(
-    RETRIES, Kind.PROGRESS, "The clerk waits at most 5 s between two attempts."
+    RETRIES, Kind.PROGRESS, "The clerk waits at most 10 s between two attempts."
 )
 FINISHES = Requirement(
     RETRIES,
     Kind.PROGRESS,
-    "The clerk retries at least every 5 s, waits long enough for each reply, and ends the "
-    "operation at a result or a rejection.",
-)
-ENDS_AT_REPLY = Requirement(
-    RETRIES, Kind.PROGRESS, "An operation ends once it has received a result or a rejection."
-)
-OWN_SERVER = Requirement(
-    RETRIES, Kind.PROGRESS, "Each clerk sends its requests to the server that it was created with."
+    "An operation ends once messages get through: the clerk keeps retrying, the server replies, "
+    "and the clerk stops at a result or a rejection.",
 )
 OWN_REQUEST = Requirement(
     RETRIES,
     Kind.SAFETY,
-    "If several tasks use one clerk concurrently, each operation sends and retries its own request.",
+    "Each operation sends and retries its own request, even if another one is in progress.",
     "linearizability",
-    clause="Shared clerk",
 )
 REQUEST_RATE = Requirement(
-    RETRIES, Kind.COST, "The clerk sends at most 50 requests per second for one operation."
+    RETRIES, Kind.COST, "The clerk sends at most 200 requests per second for one operation."
 )
 ONE_REQUEST = Requirement(
     RETRIES,
@@ -151,15 +121,8 @@ ONLY_PUT = Requirement(
 PACE = Requirement(
     RETRIES,
     Kind.COST,
-    "If no message is lost, a clerk completes at least 200 operations per second.",
+    "If no message is lost, a clerk completes at least 50 operations per second.",
     clause="No losses",
-)
-LOSSY_PACE = Requirement(
-    RETRIES,
-    Kind.COST,
-    "If every tenth message is lost, a clerk completes 3 operations every 2 s, so each "
-    "operation's first retries come within 1 s.",
-    clause="Frequent losses",
 )
 MAYBE_AFTER_RETRY = Requirement(
     MAYBE,
@@ -168,16 +131,20 @@ MAYBE_AFTER_RETRY = Requirement(
     "because it can't tell whether the put was applied.",
     _ACCURACY,
 )
-OPEN_AFTER_UNAVAILABLE = Requirement(
+NO_GUESS = Requirement(
     MAYBE,
-    Kind.SAFETY,
-    "A put never raises Unavailable after an attempt that had no reply, because that attempt may "
-    "have been applied.",
-    _ACCURACY,
-    clause="Busy server",
+    Kind.DEVIATION,
+    "A put reports the reply to its Put, and raises Maybe if a retry is rejected, even if it could "
+    "guess the outcome.",
 )
 NO_MAYBE_FOR_GET = Requirement(
-    MAYBE, Kind.DEVIATION, "A get never raises Maybe.", clause="Known outcomes"
+    MAYBE, Kind.ERROR, "A get never raises Maybe.", clause="Known outcomes"
+)
+NO_NEEDLESS_MAYBE = Requirement(
+    MAYBE,
+    Kind.DEVIATION,
+    "A put raises Maybe only if one attempt has had no reply in time, and another was rejected.",
+    clause="Known outcomes",
 )
 NO_MAYBE_AFTER_SUCCESS = Requirement(
     MAYBE,
@@ -215,4 +182,39 @@ FRESH_READ = Requirement(
     "A get returns exactly the value and version in the server's reply to a request that was sent "
     "after the get began.",
     "linearizability",
+)
+
+# Hardening
+OPEN_AFTER_UNAVAILABLE = Requirement(
+    MAYBE,
+    Kind.SAFETY,
+    "A put never raises Unavailable after an attempt that had no reply, because that attempt may "
+    "have been applied.",
+    _ACCURACY,
+    clause="Busy server",
+)
+SHORT_RETRY_INTERVAL = Requirement(
+    RETRIES,
+    Kind.PROGRESS,
+    "The clerk waits at most 5 s between two attempts.",
+    clause="Long outage",
+)
+LOW_REQUEST_RATE = Requirement(
+    RETRIES,
+    Kind.COST,
+    "The clerk sends at most 50 requests per second for one operation.",
+    clause="Long outage",
+)
+LOSSY_PACE = Requirement(
+    RETRIES,
+    Kind.COST,
+    "If every tenth message is lost, a clerk completes 3 operations every 2 s, so each "
+    "operation's first retries come within 1 s.",
+    clause="Frequent losses",
+)
+FAST_PACE = Requirement(
+    RETRIES,
+    Kind.COST,
+    "Once no message is lost any more, a clerk completes at least 200 operations per second.",
+    clause="Frequent losses",
 )

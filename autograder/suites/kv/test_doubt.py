@@ -8,18 +8,20 @@ from itertools import product
 from random import Random
 
 from autograder.suites.kv import requirements as req
+from autograder.suites.kv.checks.calls import TIGHT_LIMITS
 from autograder.suites.kv.harness.attempts import Attempt
 from autograder.suites.kv.harness.store import (
-    CALLER,
     CLERK,
     RECOVERY_LIMIT,
+    RETRIED,
     STALE,
     Store,
+    finish,
     start_clerks,
 )
 from autograder.suites.kv.scenarios.generated import overlap_calls
 from autograder.suites.support.clerks.cancellation import CANCELABLE, call_and_cancel
-from autograder.suites.support.clerks.versioned_clerk import MAX_RETRY_INTERVAL, Clerk, Result
+from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.stores.fake_store import FakeStore
 from autograder.testkit import (
@@ -27,12 +29,11 @@ from autograder.testkit import (
     First,
     Message,
     enforces,
+    hardening,
     is_reply,
     is_request,
-    optional,
     points,
     rules,
-    within,
 )
 
 SMALL_DELAY = 0.002  # seconds within which a message arrives
@@ -41,7 +42,7 @@ _LONG_REFUSAL = (Attempt.UNAVAILABLE,) * 55  # more attempts than a clerk may ma
 FAILED_ATTEMPTS = (Attempt.UNAVAILABLE, Attempt.REQUEST_LOST, Attempt.REPLY_LOST)
 
 
-@points(3)
+@points(5)
 @enforces(4)
 async def test_lost_refusal(cluster: Cluster) -> None:
     """A put whose rejection is lost raises `Maybe`, because the clerk can't tell whether it was applied.
@@ -58,7 +59,7 @@ async def test_lost_refusal(cluster: Cluster) -> None:
         await clerk.must_get("x", "a", 1)
 
 
-@points(3)
+@points(5)
 @enforces(4)
 async def test_overtaken_put(cluster: Cluster) -> None:
     """A put raises `Maybe` if its first request is lost or delayed and another put is applied first.
@@ -73,18 +74,15 @@ async def test_overtaken_put(cluster: Cluster) -> None:
         lost = First(1, is_request)
         cluster.network.rule(lost)
         put = asyncio.create_task(one.must_put("x", "mine", version, Result.MAYBE))
-        await within(RECOVERY_LIMIT, lost.reached.wait(), f"{one.id} sends a request")
+        await finish(lost.reached.wait(), f"{one.id} sends a request")
         await two.must_put("x", theirs, version)
         await put
         await one.must_get("x", theirs, version + 1)
     late = OvertakenByRetry()  # a clerk whose first timeout is longer than `LATE` receives PutOk
     with cluster.network.rule(late, what=late.what):
         put = asyncio.create_task(one.must_put("y", "mine", 0, Result.MAYBE, Result.APPLIED))
-        await within(
-            LATE + RECOVERY_LIMIT,
-            late.rejected.wait(),
-            f"the server replies to {one.id}'s first put",
-        )
+        what = f"the server replies to {one.id}'s first put"
+        await finish(late.rejected.wait(), what, LATE + RECOVERY_LIMIT)
         await asyncio.sleep(SMALL_DELAY)
     await put
 
@@ -129,31 +127,17 @@ async def test_missing_key_at_a_retry(cluster: Cluster) -> None:
 @enforces(2, 3, 4)
 @enforces(section="What must always hold")
 async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
-    """Each call of a clerk has its own outcome, even if another one is equal, concurrent or retried."""
+    """Each call of a clerk has its own outcome, even if an earlier one was equal or was retried."""
     store = await start_clerks(cluster, clerks=2)
     clerk = store.clerks[0]
     with cluster.network.rule(First(2, is_reply)):
         await clerk.must_put("x", "a", 0, Result.MAYBE)
     await clerk.must_put("x", "a", 0, Result.REJECTED)
-    for version in (2, -1):
-        await clerk.must_put("x", "b", version, Result.REJECTED)
-        await clerk.must_put("y", "b", version, Result.MISSING)
+    await clerk.must_put("x", "b", 2, Result.REJECTED)
+    await clerk.must_put("y", "b", 2, Result.MISSING)
     await store.clerks[1].must_put("x", "c", 1)
     await clerk.must_put("x", "b", 2)
-    await overlap_calls(store)
     store.audit_clerks(req.NO_MAYBE_WITHOUT_RETRY, req.RIGHT_REJECTION)
-    await _check_equal_puts(clerk)  # last, because the audit can't tell their requests apart
-
-
-async def _check_equal_puts(clerk: Clerk) -> None:
-    twins = await asyncio.gather(clerk.put("w", "same", 0), clerk.put("w", "same", 0))
-    if {*twins} != {Result.APPLIED, Result.REJECTED}:
-        raise req.DOCUMENTED_OUTCOME.broken(
-            f"{clerk.id}: of two equal puts at the same time, "
-            f"one {twins[0].value} and one {twins[1].value}; "
-            "expected one to succeed and the other to raise PreconditionFailed",
-            [clerk.session.last],
-        )
 
 
 @points(3)
@@ -176,17 +160,46 @@ async def test_clerks_of_one_node_are_apart(cluster: Cluster) -> None:
     store.audit_clerks()
 
 
-@points(2)
-@enforces(3)
-async def test_clerks_of_different_servers(cluster: Cluster) -> None:
-    """A clerk calls its own server, even if the process has another clerk for a different server."""
-    store = await start_clerks(cluster, program=CALLER)
-    [caller] = store.clerks
-    await caller.must_put("x", "a", 0)
-    await caller.must_get("x", "a", 1)
+@hardening(2)
+@enforces(3, 4)
+@enforces(section="What must always hold")
+async def test_shared_clerk(cluster: Cluster) -> None:
+    """If several tasks use one clerk concurrently, each call has its own outcome."""
+    store = await start_clerks(cluster, clerks=2)
+    await overlap_calls(store)
+    store.audit_clerks(req.NO_MAYBE_WITHOUT_RETRY, req.RIGHT_REJECTION)
+    await _check_get_during_a_retry(store)
+    await _check_equal_puts(store.clerks[0])
 
 
-@points(2)
+async def _check_get_during_a_retry(store: Store) -> None:
+    """Begin a get after a put has returned, while the reply to an earlier get is still in flight."""
+    network, (clerk, writer) = store.cluster.network, store.clerks
+    await writer.must_put("z", "old", 0)
+    late = First(1, lambda message: message.type == "get_ok", delays=(0.3,))
+    network.rule(late, what="the next get_ok is delayed by 0.3 s")
+    with network.rule(First(2, is_request)):  # so that a clerk with backoff waits that long
+        earlier = asyncio.create_task(clerk.get("z"))
+        await finish(late.reached.wait(), "the server replies to a get", 3 * RECOVERY_LIMIT)
+    await writer.must_put("z", "new", 1, *RETRIED)
+    with network.rule(First(1, is_request)):
+        await clerk.must_get("z", "new", 2)
+    await earlier
+
+
+async def _check_equal_puts(clerk: Clerk) -> None:
+    twins = await asyncio.gather(clerk.put("w", "same", 0), clerk.put("w", "same", 0))
+    if {*twins} != {Result.APPLIED, Result.REJECTED}:
+        broken = req.ONE_WINNER if {*twins} == {Result.APPLIED} else req.RIGHT_ERROR
+        raise broken.broken(
+            f"{clerk.id}: of two equal puts at the same time, "
+            f"one {twins[0].value} and one {twins[1].value}; "
+            "expected one to succeed and the other to raise PreconditionFailed",
+            [clerk.session.last],
+        )
+
+
+@hardening(2)
 @enforces(1, 3, 4)
 async def test_busy_server(cluster: Cluster) -> None:
     """After `Unavailable`, a clerk raises an accurate error or retries, neither too late nor too often."""
@@ -197,16 +210,17 @@ async def test_busy_server(cluster: Cluster) -> None:
     if cluster.engine.virtual:
         scripts += _LONG_REFUSAL, (Attempt.REPLY_LOST, *_LONG_REFUSAL)
     for n in cluster.rounds(len(scripts)):
-        clerk.timeout = len(scripts[n]) * MAX_RETRY_INTERVAL + 1
+        clerk.timeout = len(scripts[n]) * TIGHT_LIMITS.interval + 1
         cluster.allow(cluster.now + 3 * clerk.timeout)
         with store.scripted(scripts[n]):
             await clerk.outcome_of("put", f"{n}", "a", 0)
         with store.scripted(scripts[n]):
             await clerk.outcome_of("get", "x")
-    store.audit_clerks(req.RETRY_INTERVAL, req.REQUEST_RATE)
+    store.audit_clerks()
+    store.audit_retries(TIGHT_LIMITS)
 
 
-@optional
+@hardening(1)
 @enforces(3, 4)
 @needs_virtual_time
 async def test_canceled_calls(cluster: Cluster) -> None:

@@ -1,41 +1,22 @@
-"""Tests with a slow or paused server, crashed clients and malformed requests."""
+"""Tests with a slow or paused server, and with crashed clients."""
 
 from __future__ import annotations
 
 import asyncio
-from typing import Any
 
-from msgspec import Raw
-
-from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness.store import RECOVERY_LIMIT, Store, start, start_server
+from autograder.suites.kv.harness.store import RECOVERY_LIMIT, finish, start
 from autograder.suites.support.clerks.versioned_clerk import (
     OPERATION_TIMEOUT,
     Clerk,
     Result,
     random_updates,
 )
-from autograder.suites.support.explanations.provoked import invalid_requests
 from autograder.suites.support.operations.stalls import end_after_stall
 from autograder.suites.support.scenarios.pauses import pause_points
-from autograder.testkit import Cluster, First, Message, enforces, points, rules, within
-from labs.node import MalformedRequest, NotSupported, PreconditionFailed, RPCError
-
-MALFORMED: tuple[dict[str, Any], ...] = (
-    {"type": "get"},
-    {"type": "get", "key": 7},
-    {"type": "put", "key": "x", "value": "b"},
-    {"type": "put", "key": "x", "value": None, "version": 1},
-    {"type": "put", "key": "x", "value": "b", "version": "1"},
-    {"type": "put", "key": "x", "value": "b", "version": 1.5},
-    {"type": "put", "key": ["x"], "value": "b", "version": 1},
-    {"type": "put", "key": "x", "value": Raw(b'"\xff\xfe"'), "version": 1},
-    {"type": "put", "key": "x", "value": Raw(b"[" * 500 + b"]" * 500), "version": 1},
-    {"type": "put", "key": "x", "value": "b", "version": Raw(b"1e999999")},
-)
+from autograder.testkit import Cluster, First, Message, enforces, points, rules
 
 
-@points(2)
+@points(3)
 @enforces(3)
 @enforces(section="What must always hold")
 async def test_slow_server(cluster: Cluster) -> None:
@@ -47,7 +28,7 @@ async def test_slow_server(cluster: Cluster) -> None:
     await store.verify()
 
 
-@points(2)
+@points(3)
 @enforces(3, 4)
 async def test_paused_server(cluster: Cluster) -> None:
     """Puts finish and are applied at most once, wherever the server or a client is paused for a while."""
@@ -56,7 +37,7 @@ async def test_paused_server(cluster: Cluster) -> None:
     puts = [asyncio.create_task(put_once(clerk)) for clerk in store.clerks]
     await asyncio.sleep(4)
     await cluster.resume(store.server)
-    await within(RECOVERY_LIMIT, asyncio.gather(*puts), "all puts return after the server resumes")
+    await finish(asyncio.gather(*puts), "all puts return after the server resumes")
     for clerk in store.clerks:
         await store.clerks[0].must_get(clerk.id, "a", 1)
     for node in (store.server, store.clerks[0].member):
@@ -103,7 +84,7 @@ async def crash_during_put(cluster: Cluster, clerk: Clerk, arrives: bool) -> Non
     cluster.count_rounds()  # a minimized run must keep the rounds that lead to the put
     with cluster.network.rule(sent, what=f"{clerk.id} crashes at its next put"):
         work = asyncio.create_task(random_updates(cluster, clerk, 3, "xy"))
-        await within(RECOVERY_LIMIT, sent.reached.wait(), f"{clerk.id} sends a put")
+        await finish(sent.reached.wait(), f"{clerk.id} sends a put")
         await cluster.crash(clerk.member)
     await asyncio.gather(work, return_exceptions=True)
 
@@ -111,34 +92,3 @@ async def crash_during_put(cluster: Cluster, clerk: Clerk, arrives: bool) -> Non
 def is_put_by(clerk: Clerk, message: Message) -> bool:
     """Return whether a message is a put from this clerk's process."""
     return message.type == "put" and message.src == clerk.member.id
-
-
-@points(2)
-@enforces(2)
-async def test_nonsense(cluster: Cluster) -> None:
-    """A malformed or unknown request, or a negative version, gets the right error and has no effect."""
-    store = await start_server(cluster)
-    [clerk] = store.clerks
-    await clerk.must_put("x", "a", 0)
-    for body in MALFORMED:
-        await expect_error(cluster, store, body, MalformedRequest)
-    await expect_error(cluster, store, {"type": "delete", "key": "x"}, NotSupported)
-    negative_version = {"type": "put", "key": "x", "value": "b", "version": -1}
-    await expect_error(cluster, store, negative_version, PreconditionFailed)
-    await clerk.must_get("x", "a", 1)
-
-
-async def expect_error(
-    cluster: Cluster, store: Store, body: dict[str, Any], error: type[RPCError]
-) -> None:
-    """Send the server a request, which it must reject with `error`."""
-    try:
-        with invalid_requests(store.server):
-            reply = await cluster.call(store.server, body)
-    except RPCError as rejection:
-        reply = f"{type(rejection).__name__} ({rejection.text})"
-        if isinstance(rejection, error):
-            return
-    raise req.REJECTS_INVALID.broken(
-        f"the server replied to {body} with {reply}; expected {error.__name__}"
-    )

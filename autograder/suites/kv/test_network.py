@@ -8,9 +8,9 @@ from random import Random
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness.store import (
-    RECOVERY_LIMIT,
     RETRIED,
     STALE,
+    finish,
     start,
     start_clerks,
     start_server,
@@ -27,10 +27,8 @@ from autograder.testkit import (
     Message,
     enforces,
     is_reply,
-    is_request,
     points,
     rules,
-    within,
 )
 
 ROUNDS = 75
@@ -38,7 +36,7 @@ LATENCIES = (0.5, 0.2, 0.04)  # one-way delays in seconds
 DELAYED = 6  # messages of each operation; later ones are fast, so a fixed timeout works too
 
 
-@points(4)
+@points(6)
 @enforces(4)
 @enforces(section="What must always hold")
 async def test_unreliable_network(cluster: Cluster) -> None:
@@ -54,7 +52,7 @@ async def test_unreliable_network(cluster: Cluster) -> None:
     await clerk.must_get("y", "a", 1)
 
 
-@points(4)
+@points(6)
 @enforces(section="What must always hold")
 async def test_unreliable_network_and_many_clients(cluster: Cluster) -> None:
     """On an unreliable network, the operations of many clients are linearizable."""
@@ -64,7 +62,7 @@ async def test_unreliable_network_and_many_clients(cluster: Cluster) -> None:
     await store.verify()
 
 
-@points(3)
+@points(4)
 @enforces(section="What must always hold")
 async def test_late_replies(cluster: Cluster) -> None:
     """The operations of many clients are linearizable, even if most replies are delayed by up to 2.4 s."""
@@ -77,9 +75,9 @@ async def test_late_replies(cluster: Cluster) -> None:
 @points(2)
 @enforces(section="What must always hold")
 async def test_reply_to_an_earlier_call(cluster: Cluster) -> None:
-    """A late reply is not used for a later call, whether or not its own call has ended."""
-    store = await start(cluster, clerks=2, processes=1)
-    clerk, writer = store.clerks
+    """A late reply is not used for a later call."""
+    store = await start(cluster)
+    [clerk] = store.clerks
     await clerk.must_put("x", "old", 0)
     late = First(1, lambda message: message.type == "get_ok", delays=(10.0,))
     cluster.network.rule(late, what="the next get_ok is delayed by 10 s")
@@ -90,16 +88,6 @@ async def test_reply_to_an_earlier_call(cluster: Cluster) -> None:
         for _ in range(20):
             if cluster.now < 10.1:
                 await clerk.must_get("x", "new", 2)
-    # A get begins after a put has returned, while the reply to an earlier get is still in flight.
-    late = First(1, lambda message: message.type == "get_ok", delays=(0.3,))
-    cluster.network.rule(late, what="the next get_ok is delayed by 0.3 s")
-    with cluster.network.rule(First(2, is_request)):  # so that a clerk with backoff waits that long
-        earlier = asyncio.create_task(clerk.get("x"))
-        await within(3 * RECOVERY_LIMIT, late.reached.wait(), "the server replies to a get")
-    await writer.must_put("x", "newest", 2, Result.APPLIED, Result.MAYBE)
-    with cluster.network.rule(First(1, is_request)):
-        await clerk.must_get("x", "newest", 3)
-    await earlier
 
 
 @points(2)
@@ -131,7 +119,7 @@ async def test_far_server(cluster: Cluster) -> None:
     await clerk.must_get("x", "a", 1)
 
 
-@points(3)
+@points(4)
 @enforces(3, 4)
 async def test_server_hears_and_is_not_heard(cluster: Cluster) -> None:
     """A put is applied once and raises `Maybe` if all replies to its clerk are lost for three seconds."""
@@ -144,7 +132,7 @@ async def test_server_hears_and_is_not_heard(cluster: Cluster) -> None:
     await two.must_put("x", "b", 1)
     await asyncio.sleep(2)
     cut.remove()
-    await within(RECOVERY_LIMIT, put, f"{one.id}'s put returns after replies reach it again")
+    await finish(put, f"{one.id}'s put returns after replies reach it again")
     await one.must_get("x", "b", 2)
 
 
@@ -159,7 +147,7 @@ async def test_server_is_heard_and_does_not_hear(cluster: Cluster) -> None:
     await asyncio.sleep(3)
     await two.must_miss("x")
     cut.remove()
-    await within(RECOVERY_LIMIT, put, f"{one.id}'s put returns after the link to the server heals")
+    await finish(put, f"{one.id}'s put returns after the link to the server heals")
     await two.must_get("x", "a", 1)
 
 

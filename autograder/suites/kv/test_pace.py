@@ -8,12 +8,13 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness.store import RECOVERY_LIMIT, RETRIED, STALE, start
+from autograder.suites.kv.harness.store import RETRIED, STALE, finish, start
 from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
-from autograder.testkit import Cluster, enforces, points, rules, within
+from autograder.testkit import Cluster, Requirement, enforces, hardening, points, rules
 
 _COUNTED = 40  # gets and puts whose requests are counted
-MIN_RATE = 200  # operations per second for one clerk without losses; each takes about 0.7 ms
+MIN_RATE = 50  # operations per second for one clerk without losses; each takes about 0.7 ms
+FAST_RATE = 200  # the same, for a hardened clerk after an outage
 EXTRA_DELAY = 0.0044  # seconds added to each message, so that a round trip takes just under 10 ms
 OUTAGE = 10.0  # seconds
 SECONDS = 20.0
@@ -30,7 +31,7 @@ async def test_one_request_is_enough(cluster: Cluster) -> None:
     for version in range(_COUNTED):
         if version == _COUNTED - 10:  # by now, an adaptive timeout is short
             cluster.network.rule(rules.delay(EXTRA_DELAY, EXTRA_DELAY))
-        await clerk.must_put("x", str(version), version)
+        await clerk.must_put("x", str(version), version, *RETRIED)
         await clerk.must_get("x", str(version), version + 1)
     gets, puts = store.requests("get"), store.requests("put")
     req.ONE_REQUEST.check(
@@ -42,23 +43,29 @@ async def test_one_request_is_enough(cluster: Cluster) -> None:
 @points(1)
 @enforces(3)
 async def test_pace(cluster: Cluster) -> None:
-    """When no messages are lost, a clerk completes at least 200 sequential operations per second."""
+    """When no messages are lost, a clerk completes at least 50 sequential operations per second."""
     store = await start(cluster)
     [clerk] = store.clerks
     await _check_pace(cluster, "puts and gets", partial(_put_and_get, clerk))
     await _check_pace(cluster, "rejected puts and gets", partial(_fail_three_ways, clerk))
 
 
-async def _check_pace(cluster: Cluster, what: str, step: Callable[[int], Awaitable[None]]) -> None:
+async def _check_pace(
+    cluster: Cluster,
+    what: str,
+    step: Callable[[int], Awaitable[None]],
+    rate: int = MIN_RATE,
+    requirement: Requirement = req.PACE,
+) -> None:
     """Repeat a step until its operations are on schedule, for which a slow starter has a second."""
     begin, before = cluster.now, len(cluster.history)
-    for n in range(MIN_RATE):
+    for n in range(rate):
         await step(n)
         done, taken = len(cluster.history) - before, cluster.now - begin
-        if done >= ENOUGH and taken <= done / MIN_RATE + 0.01:
+        if done >= ENOUGH and taken <= done / rate + 0.01:
             return
-        req.PACE.check(
-            done < MIN_RATE,
+        requirement.check(
+            done < rate,
             f"{done} {what} took {taken:.2f} s with no message lost; the limit is 1 s",
         )
 
@@ -74,7 +81,7 @@ async def _fail_three_ways(clerk: Clerk, n: int) -> None:
     await clerk.must_miss("missing")
 
 
-@points(1)
+@hardening(1)
 @enforces(3)
 async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
     """After an outage, a clerk does 3 operations in 2 s at 10% loss, and 200 per second without loss."""
@@ -84,7 +91,7 @@ async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
     with cluster.network.isolate(store.server.id):
         both = asyncio.gather(getter.must_get("x", "a", 1), putter.must_put("y", "0", 0, *RETRIED))
         await asyncio.sleep(OUTAGE)
-    await within(RECOVERY_LIMIT, both, "both operations return after the partition heals")
+    await finish(both, "both operations return after the partition heals")
     for clerk in store.clerks:
         rule = lose_every_tenth()
         cluster.network.rule(rule, among={clerk.address}, what="every tenth message is lost")
@@ -102,7 +109,8 @@ async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
     if cluster.engine.virtual:
         cluster.network.heal()
         for clerk in store.clerks:
-            await _check_pace(cluster, "later puts and gets", partial(_put_and_get, clerk))
+            step = partial(_put_and_get, clerk)
+            await _check_pace(cluster, "later puts and gets", step, FAST_RATE, req.FAST_PACE)
 
 
 async def count_operations(cluster: Cluster, operation: Callable[[int], Awaitable[object]]) -> int:

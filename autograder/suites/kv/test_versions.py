@@ -14,7 +14,7 @@ _POLLS = 35  # gets after which a clerk might cache a key
 
 
 @points(4)
-@enforces(1, 2, 5)
+@enforces(1, 2)
 async def test_put_and_get(cluster: Cluster) -> None:
     """A put with the current version sets the value and increments the version, and a get returns both."""
     store = await start_server(cluster)
@@ -33,7 +33,7 @@ async def test_refused_put_changes_nothing(cluster: Cluster) -> None:
     await clerk.must_put("x", "a", 0)
     for current, stored in ((1, "b"), (2, "")):
         await clerk.must_put("x", stored, current)
-        for version in (0, current, current + 2, 1_000, -1):
+        for version in (0, current, current + 2, 1_000):
             for value in ("c", stored, "a"):
                 await clerk.must_put("x", value, version, Result.REJECTED)
             await clerk.must_get("x", stored, current + 1)
@@ -45,7 +45,7 @@ async def test_missing_key(cluster: Cluster) -> None:
     """A get or put of a missing key raises `KeyDoesNotExist`, but a put with version 0 creates it."""
     store = await start_server(cluster)
     [clerk] = store.clerks
-    for version in (1, 2, -1):
+    for version in (1, 2):
         await clerk.must_put("x", "a", version, Result.MISSING)
         await clerk.must_miss("x")
     await clerk.must_put("x", "a", 0)
@@ -71,7 +71,7 @@ async def test_puts_of_others_are_seen(cluster: Cluster) -> None:
         await reader.must_get("y", str(version), version + 1)
 
 
-@points(5)
+@points(6)
 @enforces(2)
 @enforces(section="What must always hold")
 async def test_clients_race_on_one_key(cluster: Cluster) -> None:

@@ -43,7 +43,7 @@ GUARANTEES = {
         "clock": no(NO_CALENDAR),
     },
     "operations complete once the server is reachable": {
-        "loss": shown("test_two_hundred_losses", "test_pace_on_an_unreliable_network"),
+        "loss": shown("test_lost_request", "test_lost_get", "test_unreliable_network"),
         "duplication": shown("test_duplicates"),
         "delay": shown("test_late_replies"),
         "partition": shown("test_silent_server_is_not_hammered"),

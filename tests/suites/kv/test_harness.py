@@ -14,6 +14,7 @@ from autograder.suites.support.clerks.versioned_clerk import Result
 from autograder.suites.support.stores.fake_store import FakeStore
 from autograder.testing import First, is_reply, is_request
 from tests.helpers import run_on, write_root
+from tests.mutants.mutants import SOLUTIONS
 
 PROBE = """
 import asyncio
@@ -85,16 +86,35 @@ def test_faulty_clerk_is_reported(key: str, expected: str, root: Path) -> None:
     assert expected in failure_of(root, test)
 
 
-def test_wrong_put_outcome_is_reported_with_the_expected_ones(root: Path) -> None:
+def test_a_broken_invariant_outranks_the_expected_outcome(root: Path) -> None:
+    async def test(cluster: Cluster) -> None:
+        store = await kv.start(cluster)
+        await store.clerks[0].must_put("x", "a", 1, Result.APPLIED, Result.REJECTED)
+
+    seen = failure_of(root, test)
+    assert seen == "For c1's put('x', 'a', 1), the clerk sent no Put. The put then raised Maybe."
+
+
+def test_wrong_put_outcome_is_reported_with_the_expected_ones() -> None:
     async def test(cluster: Cluster) -> None:
         store = await kv.start(cluster)
         await store.clerks[0].must_put("x", "a", 1, Result.APPLIED, Result.REJECTED)
 
     expected = "expected success or PreconditionFailed"
-    assert failure_of(root, test).splitlines() == [
-        f"c1's put('x', 'a', 1) raised Maybe; {expected}",
-        "For c1's put('x', 'a', 1), the clerk sent no Put. The put then raised Maybe.",
-    ]
+    assert f"c1's put('x', 'a', 1) raised KeyDoesNotExist; {expected}" in failure_of(
+        SOLUTIONS, test
+    )
+
+
+def test_a_restarted_server_may_have_lost_its_keys() -> None:
+    async def test(cluster: Cluster) -> None:
+        store = await kv.start(cluster)
+        await store.clerks[0].must_put("x", "a", 0)
+        await cluster.restart(store.server)
+        await store.clerks[0].must_miss("x")
+
+    outcome = run_on(SOLUTIONS, test, host="inline")
+    assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
 def test_first_affects_only_the_first_messages(root: Path) -> None:

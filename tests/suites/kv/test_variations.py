@@ -67,9 +67,7 @@ async def lose_only_puts(cluster: Cluster) -> None:
     [
         pytest.param(PROBES_AFTER_A_TIMEOUT, lose_only_puts, id="probes-outage"),
         pytest.param(PROBES_AFTER_A_TIMEOUT, test_doubt.test_busy_server, id="probes-busy"),
-        pytest.param(
-            ONE_WORKER, test_doubt.test_doubt_ends_with_its_put, id="worker", marks=pytest.mark.slow
-        ),
+        pytest.param(ONE_WORKER, test_doubt.test_shared_clerk, id="worker", marks=pytest.mark.slow),
         pytest.param(SENDS_220_PER_SECOND, test_pace.test_pace, id="rate-limit"),
         pytest.param(
             FOUR_CALLS_IN_FLIGHT,

@@ -3,46 +3,49 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
+from typing import Any
 
 from msgspec.structs import replace
 
-from autograder.base.catalog import SUITES
 from autograder.checkers import Operation, VersionedStore
 from autograder.cluster.runner.final_checks import heal
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.checks import clerk_mistakes, timing_mistakes
-from autograder.suites.kv.explanations.causes import explain_result_type, find_mistake
+from autograder.suites.kv.checks.calls import (
+    CORE_LIMITS,
+    RetryLimits,
+    clerk_mistakes,
+    timing_mistakes,
+)
+from autograder.suites.kv.checks.invariants import Invariants
+from autograder.suites.kv.explanations import explain_result_type, find_cause
 from autograder.suites.kv.harness.attempts import Attempt, ScriptedAttempts
 from autograder.suites.support.clerks.fake_clerk import FakeClerk
 from autograder.suites.support.clerks.livelock import LivelockMonitor
-from autograder.suites.support.clerks.versioned_clerk import (
-    MAX_REQUEST_RATE,
-    MAX_RETRY_INTERVAL,
-    Clerk,
-    Result,
-)
+from autograder.suites.support.clerks.versioned_clerk import Clerk, Result
 from autograder.suites.support.explanations.causes import explain_failures
 from autograder.suites.support.operations.rates import (
     first_gap,
     peak_per_second,
     send_times,
 )
+from autograder.suites.support.operations.symptoms import Symptom, declare_symptoms
 from autograder.suites.support.operations.wire import Wire, most_serious
 from autograder.suites.support.stores.fake_store import FakeStore
 from autograder.testkit import (
     Cluster,
+    Kind,
     Member,
     Requirement,
-    Violation,
     assert_linearizable,
     verify_at_end,
+    within,
 )
 
-RECOVERY_LIMIT = MAX_RETRY_INTERVAL + 1.0  # seconds for an operation after the network heals
-OUTAGE = 20.0  # seconds for which the server is unreachable
+RECOVERY_LIMIT = CORE_LIMITS.interval + 1.0  # seconds for an operation after the network heals
+OUTAGE = 30.0  # seconds for which the server is unreachable
 # The outcomes of a retried put that receives PutOk. Only `test_lost_request` rejects a needless Maybe.
 RETRIED = Result.APPLIED, Result.MAYBE
 # The outcomes of a put that is sent once with a wrong version. Only the tests of `Maybe` reject a
@@ -54,14 +57,25 @@ _SLIPS = {
     req.NO_MAYBE_WITHOUT_RETRY,
     req.RIGHT_REJECTION,
     req.ONLY_PUT,
-    req.RETRY_INTERVAL,
-    req.REQUEST_RATE,
 }
+# `Invariants` has already checked the messages of an operation whose outcome surprises a test. So
+# no reply and no outcome was false, and no symptom is unsafe.
+_SYMPTOMS = {
+    Symptom.OVERDUE: req.FINISHES,
+    Symptom.NO_REPLY: req.SERVER_REPLIES,
+    Symptom.GAVE_UP: req.KEEPS_RETRYING,
+    Symptom.TOO_MANY_REQUESTS: req.REQUEST_RATE,
+    Symptom.NEEDLESS_MAYBE: req.NO_NEEDLESS_MAYBE,
+    Symptom.MISSING_MAYBE: req.NO_GUESS,
+    Symptom.WRONG_OUTCOME: req.NO_GUESS,
+    Symptom.WRONG_REJECTION: req.RIGHT_REJECTION,
+    Symptom.WRONG_VALUE: req.DOCUMENTED_OUTCOME,
+    Symptom.UNDOCUMENTED_ERROR: req.DOCUMENTED_OUTCOME,
+}
+_SETTLING_TIME = 5.0  # seconds until delayed requests have arrived
 _FINAL_READS = 10  # keys
 SERVER = "kv/server.py:KVServer"
 CLERK = "kv/clerk.py:Clerk"
-TIDY = f"{SUITES}/kv/apps/servers.py:KVServer"
-CALLER = f"{SUITES}/kv/apps/callers.py:Caller"
 
 
 class Store:
@@ -76,7 +90,11 @@ class Store:
         self.endpoint = server  # the student's server or a fake
         self.clerks = clerks
         self._verified = 0  # operations
-        self._explain = explain_failures(cluster, server.id, find_mistake)
+        self.invariants = Invariants(cluster, server.id)
+        for clerk in clerks:
+            clerk.check_invariants = self.invariants.check
+        declare_symptoms(cluster, _SYMPTOMS)
+        explain_failures(cluster, server.id, find_cause)
         cluster.trace.diagnoses.append(partial(explain_result_type, cluster, server.id))
         cluster.trace.watchers.append(LivelockMonitor(cluster))
         verify_at_end(cluster, self.verify)
@@ -89,15 +107,31 @@ class Store:
 
     def check(self) -> None:
         """Check that the history is linearizable."""
+        self.invariants.check()
+        self.invariants.check_rejections()  # harmless, but such a history is not linearizable
+        self._check_late_puts()
         with req.LINEARIZABLE.checking():
             assert_linearizable(_by_task(self.cluster.history), VersionedStore)
 
+    def _check_late_puts(self) -> None:
+        """Judge the rejected puts again, because an attempt may have been applied after the call."""
+        history, members = self.cluster.history, self.cluster.members
+        puts = (each for each in history if each.name == "put" and each.node in members)
+        for mistake in clerk_mistakes(self.invariants.wire, (put for put in puts if put.error)):
+            if mistake.requirement.kind is Kind.SAFETY:
+                raise mistake.violation()
+
     def audit_clerks(self, *slips: Requirement) -> None:
         """Check that each call's outcome follows from its replies, and that none has these slips."""
-        wire, history = Wire(self.cluster, self.endpoint.id), self.cluster.history
-        mistakes = *clerk_mistakes(wire, history), *timing_mistakes(wire, history)
+        mistakes = clerk_mistakes(Wire(self.cluster, self.endpoint.id), self.cluster.history)
         tolerated = _SLIPS - {*slips}
         if mistake := most_serious(each for each in mistakes if each.requirement not in tolerated):
+            raise mistake.violation()
+
+    def audit_retries(self, limits: RetryLimits) -> None:
+        """Check that no call has retried too late or too often."""
+        wire = Wire(self.cluster, self.endpoint.id)
+        for mistake in timing_mistakes(wire, self.cluster.history, limits):
             raise mistake.violation()
 
     async def check_plain_rejection(self, clerk: Clerk, key: str) -> Result:
@@ -115,16 +149,13 @@ class Store:
             return
         if isinstance(self.endpoint, Member):
             await heal(self.cluster)
-            await asyncio.sleep(MAX_RETRY_INTERVAL if self.cluster.engine.virtual else 0)
+            await asyncio.sleep(_SETTLING_TIME if self.cluster.engine.virtual else 0)
             reader = Clerk(self.cluster, FakeClerk(self.cluster, "reader", self.endpoint))
             keys = dict.fromkeys(each.args[0] for each in self.cluster.history)
             for key in [*keys][-_FINAL_READS:]:
                 await reader.get(key)
         self._verified = len(self.cluster.history)
-        try:
-            self.check()
-        except Violation as error:  # the broken rule decides whether a final check costs points
-            raise self._explain(error) or error from None
+        self.check()
 
     @contextmanager
     def scripted(self, script: Sequence[Attempt]) -> Iterator[ScriptedAttempts]:
@@ -146,20 +177,20 @@ class Store:
             for type in types:
                 sent = self._peak_rate(type, max(begin, self.cluster.now - 2.0))
                 req.REQUEST_RATE.check(
-                    sent <= MAX_REQUEST_RATE,
+                    sent <= CORE_LIMITS.rate,
                     f"a clerk without a reply sent {sent} {type} requests in one second; "
-                    f"the limit is {MAX_REQUEST_RATE}",
+                    f"the limit is {CORE_LIMITS.rate}",
                 )
 
     def check_retry_interval(self, type: str, seconds: float) -> None:
         """Check that requests of this type were retried often enough in the last `seconds`."""
         now = self.cluster.now
         attempts = (time for time in send_times(self.cluster, type) if time > now - seconds)
-        pause, end = first_gap([now - seconds, *attempts, now], MAX_RETRY_INTERVAL + 0.5)
+        pause, end = first_gap([now - seconds, *attempts, now], CORE_LIMITS.interval + 0.5)
         req.RETRY_INTERVAL.check(
             not pause,
             f"a clerk without a reply sent no {type} request for {pause:.1f} s; "
-            f"expected a retry at least every {MAX_RETRY_INTERVAL:g} s",
+            f"expected a retry at least every {CORE_LIMITS.interval:g} s",
             moment=end,
         )
 
@@ -174,6 +205,14 @@ class Store:
     def _count(self, kind: str, types: tuple[str, ...]) -> int:
         messages = (e.message for e in self.cluster.trace.events if e.kind == kind)
         return sum(message is not None and message.type in types for message in messages)
+
+
+async def finish(work: Awaitable[Any], what: str, seconds: float = RECOVERY_LIMIT) -> None:
+    """Wait for operations that no fault hinders any more, or for an event that they must cause."""
+    task = asyncio.ensure_future(work)
+    with req.FINISHES.checking():
+        await within(seconds, asyncio.wait([task]), what)
+    await task
 
 
 def _by_task(history: Iterable[Operation]) -> Iterator[Operation]:
@@ -196,9 +235,9 @@ async def start(cluster: Cluster, clerks: int = 1, processes: int = 2) -> Store:
     return await start_clerks(cluster, clerks, processes, await cluster.start(SERVER))
 
 
-async def start_server(cluster: Cluster, clerks: int = 1, program: str = SERVER) -> Store:
+async def start_server(cluster: Cluster, clerks: int = 1) -> Store:
     """Start the student's server with fake clerks."""
-    server = await cluster.start(program)
+    server = await cluster.start(SERVER)
     fakes = [FakeClerk(cluster, f"c{n + 1}", server) for n in range(clerks)]
     return Store(cluster, server, [Clerk(cluster, fake) for fake in fakes])
 
@@ -208,9 +247,8 @@ async def start_clerks(
     clerks: int = 1,
     processes: int = 2,
     server: Member | FakeStore | None = None,
-    program: str = CLERK,
 ) -> Store:
     """Start the student's clerks in `processes` processes, with a `FakeStore` unless `server` is given."""
     endpoint = server or FakeStore(cluster)
-    sessions = await cluster.clients(clerks, program, processes, server=endpoint.id)
+    sessions = await cluster.clients(clerks, CLERK, processes, server=endpoint.id)
     return Store(cluster, endpoint, [Clerk(cluster, session) for session in sessions])

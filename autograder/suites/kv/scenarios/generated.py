@@ -6,6 +6,7 @@ import asyncio
 from contextlib import nullcontext
 from itertools import product
 from random import Random
+from typing import Any
 
 from autograder.suites.kv.harness.attempts import Attempt
 from autograder.suites.kv.harness.store import Store
@@ -17,6 +18,7 @@ from autograder.suites.support.scenarios.walks import run_walks
 from autograder.suites.support.stores.server_walk import Sent, ServerWalk
 from autograder.suites.support.stores.store_models import Command
 from autograder.testkit import GAPS
+from labs.node import RPCError
 
 # The first call's attempts. The second call begins during the last of them.
 _SCRIPTS = (
@@ -71,12 +73,21 @@ class _ServerWalk(ServerWalk):
     def __init__(self, store: Store, number: int, exact_errors: bool) -> None:
         super().__init__(store.cluster, number)
         self.exact_errors = exact_errors
-        self._server = store.server
+        self._server, self._invariants = store.server, store.invariants
         self._clerks = {clerk.id: clerk.session for clerk in store.clerks}
 
     async def send(self, sent: Sent) -> Request:
         clerk, name = self._clerks[sent.client], operation_name(sent.client, *sent.command)
-        return Request(name, clerk.invoke(*sent.command), lambda: [clerk.last])
+        return Request(name, self._invoke(sent), lambda: [clerk.last])
+
+    async def _invoke(self, sent: Sent) -> Any:
+        try:
+            result = await self._clerks[sent.client].invoke(*sent.command)
+        except RPCError:
+            self._invariants.check()
+            raise
+        self._invariants.check()
+        return result
 
     async def send_together(self, batch: list[Sent], random: Random) -> list[Request]:
         gap = random.choice([*GAPS.values()])

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import enum
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any, NamedTuple
 
 from autograder.base.wording import short
@@ -10,7 +12,7 @@ from autograder.checkers import MAYBE, Operation
 from autograder.suites.support.clerks.fake_clerk import FakeClerk
 from autograder.suites.support.clerks.handle import ClerkHandle
 from autograder.suites.support.operations.pending import PendingOperation, operation_name, overdue
-from autograder.suites.support.operations.symptoms import Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
 from autograder.testkit import Cluster, Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError
 
@@ -60,6 +62,7 @@ class Clerk(ClerkHandle):
         self.address = session.member.id  # the sender of its messages
         self.timeout = OPERATION_TIMEOUT
         self.max_rate = MAX_REQUEST_RATE  # which scales the limit for its process
+        self.check_invariants: Callable[[], None] = lambda: None  # see `_checked`
 
     async def get(self, key: str) -> Entry | None:
         """Return the key's entry, or None if the clerk raises `KeyDoesNotExist`."""
@@ -115,9 +118,20 @@ class Clerk(ClerkHandle):
             number += event.kind == "send" and event.node == self.address
         return number
 
+    @contextmanager
+    def _checked(self) -> Iterator[None]:
+        """Check the lab's invariants after an operation. They outrank the test's own expectation."""
+        try:
+            yield
+        except OperationFailed:
+            self.check_invariants()
+            raise
+        self.check_invariants()
+
     async def must_put(self, key: str, value: str, version: int, *allowed: Result) -> Result:
         """Run a put, whose outcome must be one of `allowed` (by default, `Result.APPLIED`)."""
-        result = await self.put(key, value, version)
+        with self._checked():
+            result = await self.put(key, value, version)
         allowed = allowed or (Result.APPLIED,)
         if result not in allowed:
             put = self._cluster.history.last(self.id, "put", (key, value, version))
@@ -130,7 +144,8 @@ class Clerk(ClerkHandle):
 
     async def must_get(self, key: str, value: str, version: int) -> None:
         """Run a get, which must return this value and version."""
-        entry = await self.get(key)
+        with self._checked():
+            entry = await self.get(key)
         if entry != (value, version):
             observed = (
                 "raised KeyDoesNotExist" if entry is None else f"returned {format_entry(entry)}"
@@ -140,7 +155,9 @@ class Clerk(ClerkHandle):
 
     async def must_miss(self, key: str) -> None:
         """Run a get, which must raise `KeyDoesNotExist`."""
-        if entry := await self.get(key):
+        with self._checked():
+            entry = await self.get(key)
+        if entry:
             problem = f"returned {format_entry(entry)}; expected KeyDoesNotExist"
             raise self._failure(Symptom.WRONG_VALUE, problem, "get", key)
 

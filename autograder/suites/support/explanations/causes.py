@@ -33,6 +33,11 @@ class Cause(NamedTuple):
     rejected: Rejectables = None
 
 
+def cause_of(mistake: Mistake) -> Cause:
+    """Return the text, blame and events of a mistake that a check has tolerated or not yet reached."""
+    return Cause(mistake.proof, mistake.at_fault, mistake.moment, rejected=mistake.rejected)
+
+
 def evidence_of(error: Exception) -> tuple[Operation, ...]:
     """Return the operations that a failed check has highlighted."""
     return error.evidence if isinstance(error, Violation) else ()
@@ -77,7 +82,7 @@ def explain_failures(
     return explain
 
 
-def blame_delay(wire: Wire, for_clerk: Requirement, for_server: Requirement, clerk: str) -> Mistake:
+def blame_delay(wire: Wire, clerk: str) -> Cause:
     """Blame a delay on the clerk if the server was prompt, or on a server that was slow unprovoked."""
 
     def delay(call: Call) -> int:
@@ -91,7 +96,7 @@ def blame_delay(wire: Wire, for_clerk: Requirement, for_server: Requirement, cle
     ]
     delays = sorted(map(delay, served))
     if not delays or delays[-1] <= _PROMPT:
-        return Mistake(for_clerk, at_fault=clerk)
+        return Cause(at_fault=clerk)
     is_slow = delays[-1] > _SILENT or delays[len(delays) * 3 // 4] > _SLOW
     faults = [e for e in wire.cluster.trace.events if e.kind in ("pause", "resume", "slow")]
     if faults and faults[-1].kind == "resume":
@@ -101,16 +106,16 @@ def blame_delay(wire: Wire, for_clerk: Requirement, for_server: Requirement, cle
         is_slow = any(wire.cluster.engine.now - since > _SILENT for since in waiting)
         faults = []
     if not is_slow or faults:
-        return Mistake(for_clerk)
+        return Cause()
     proof = f"{wire.server} left a request without a reply for {delays[-1] / 1e6:.3f} s."
-    return Mistake(for_server, proof, wire.server, rejected=ReplyTo(max(served, key=delay).message))
+    return Cause(proof, wire.server, rejected=ReplyTo(max(served, key=delay).message))
 
 
-def blame_pace(wire: Wire, for_clerk: Requirement, for_server: Requirement) -> Mistake:
+def blame_pace(wire: Wire) -> Cause:
     """Blame a low throughput like a delay, and show where a typical slow operation spent its time."""
     ended = sorted((o for o in wire.cluster.history if o.returned is not None), key=_duration)
     if not ended:
-        return blame_delay(wire, for_clerk, for_server, "")
+        return blame_delay(wire, "")
     totals = [*accumulate(map(_duration, ended))]
     typical = ended[bisect_left(totals, totals[-1] / 2)]
     names = sorted({operation.name for operation in ended})
@@ -120,7 +125,7 @@ def blame_pace(wire: Wire, for_clerk: Requirement, for_server: Requirement) -> M
         f"Mean times in the whole run: {means}. For example, {typical.client}'s {typical} took "
         f"{_ms(_duration(typical))}{_phases(wire, typical)}."
     )
-    return blame_delay(wire, for_clerk, for_server, typical.client)._replace(proof=proof)
+    return blame_delay(wire, typical.client)._replace(proof=proof)
 
 
 def _phases(wire: Wire, operation: Operation) -> str:

@@ -11,6 +11,7 @@ import msgspec
 
 from autograder.base.error_codes import error_name
 from autograder.checkers import Operation
+from autograder.checkers.history import History
 from autograder.cluster.runner.rejected import Rejectables
 from autograder.testkit import Cluster, Kind, Message, Requirement, Violation
 from labs.node.messages import DECODE_ERRORS
@@ -40,12 +41,12 @@ class _Envelope(msgspec.Struct):
     body: StoreBody
 
 
-@dataclass
+@dataclass(eq=False)
 class Call:
     """One request message and its fate, with times in microseconds.
 
     Attributes:
-        operation: The operation whose task sent the request. It may have ended long before.
+        history: The history of the run.
         arrived: The time at which the first copy reached the recipient.
         answered: The time of the recipient's first reply.
         received: The time and the body of each reply that reached the sender.
@@ -56,12 +57,18 @@ class Call:
     message: Message
     body: StoreBody
     sent: int
-    operation: Operation | None
+    history: History = field(repr=False)
     arrived: int | None = None
     answered: int | None = None
     received: list[tuple[int, StoreBody]] = field(default_factory=list)
     lost: bool = False
     error_text: str = ""
+
+    @property
+    def operation(self) -> Operation | None:
+        """The operation whose task sent the request. It may have ended long before."""
+        index = self.message.operation
+        return self.history[index] if index is not None and 0 <= index < len(self.history) else None
 
     @property
     def sender(self) -> str:
@@ -118,6 +125,7 @@ class Wire:
         calls: The requests, in the order in which they were sent.
         replies: The server's replies with their requests, in the order in which it sent them.
         reply_messages: The message of each of those replies.
+        has_restarted: Whether the server has started again after a reply, and so has lost its state.
     """
 
     def __init__(self, cluster: Cluster, server: str) -> None:
@@ -126,9 +134,19 @@ class Wire:
         self.calls: list[Call] = []
         self.replies: list[tuple[Call, StoreBody]] = []
         self.reply_messages: list[Message] = []
+        self.has_restarted = False
         self._by_id: dict[tuple[str, int | None], Call] = {}
         self._by_number: dict[int, Call] = {}
-        for event in cluster.trace.events:
+        self._read = 0  # events
+        self.update()
+
+    def update(self) -> None:
+        """Add the events that have happened since the last update."""
+        events = self.cluster.trace.events[self._read :]
+        self._read += len(events)
+        for event in events:
+            if (event.kind, event.node) == ("start", self.server) and self.replies:
+                self.has_restarted = True
             if event.message is None:
                 continue
             if event.kind == "send":
@@ -143,9 +161,7 @@ class Wire:
 
     def _add(self, now: int, message: Message) -> None:
         if message.in_reply_to is None:
-            history, index = self.cluster.history, message.operation
-            operation = history[index] if index is not None and 0 <= index < len(history) else None
-            new = Call(message, decode_body(message), now, operation)
+            new = Call(message, decode_body(message), now, self.cluster.history)
             self._by_number[message.number] = self._by_id[message.src, message.msg_id] = new
             self.calls.append(new)
         elif call := self._by_id.get((message.dest, message.in_reply_to)):

@@ -1,10 +1,11 @@
-"""A search for the first reply in a failed run that a correct server could not have sent.
+"""The check that a correct server could have sent each reply.
 
 The comment at a branch is an example of a run that reaches it, with the server's reply after "->".
 """
 
 from __future__ import annotations
 
+from bisect import insort
 from collections import defaultdict
 from collections.abc import Iterator
 from difflib import SequenceMatcher
@@ -13,11 +14,16 @@ from typing import NamedTuple
 
 from autograder.base.wording import counted, short
 from autograder.checkers import Operation, VersionedStore, check
-from autograder.cluster.runner.rejected import ReplyTo
+from autograder.cluster.runner.rejected import Rejectables, ReplyTo
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.checks import arguments, describe_reply, describe_request, is_plain
+from autograder.suites.kv.checks.calls import (
+    arguments,
+    describe_reply,
+    describe_request,
+    is_request_of,
+)
 from autograder.suites.support.operations.requests import MISMATCH, MISSING
-from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire, most_serious
+from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire
 from autograder.testkit import Requirement, Verdict
 
 _MAX_EARLIER = 3  # requests that a message lists before the wrong reply
@@ -37,51 +43,55 @@ def is_documented(request: StoreBody, reply: StoreBody) -> bool:
     return reply.code in codes.get(request.type, ())
 
 
-def server_mistake(wire: Wire) -> Mistake | None:
-    """Return the server's first wrong reply, unless some order of the requests explains all replies.
+class ReplyChecker:
+    """A model of the store that follows the replies of the student's server."""
 
-    A rejection with the wrong error changes no state, so it must not hide a later wrong result.
-    """
-    misnamed = {*_misnamed_rejections(wire)}
-    first = _first_mistake(wire, set())
-    return most_serious([first, _first_mistake(wire, misnamed)]) if misnamed else first
+    def __init__(self, wire: Wire) -> None:
+        self._wire = wire
+        self._checked = 0  # replies
+        self._applied: dict[str, list[Call]] = defaultdict(list)
+        self._rejected: dict[str, list[str]] = defaultdict(list)
+        self._misnamed: set[int] = set()  # the numbers of puts that got the other rejection
+        self._broken: set[str] = set()  # keys that have had a wrong reply
 
+    def new_mistakes(self) -> Iterator[Mistake]:
+        """Yield the wrong replies since the last call, but only the first unsafe one of each key."""
+        wire = self._wire
+        if wire.server not in wire.cluster.members or wire.has_restarted:
+            return
+        while self._checked < len(wire.replies):
+            call, reply = wire.replies[self._checked]
+            self._checked += 1
+            if call.body.key not in self._broken and is_documented(call.body, reply):
+                mistake = self._judge(call, reply)
+                self._record(call, reply)
+                if mistake:
+                    yield mistake
 
-def _misnamed_rejections(wire: Wire) -> Iterator[int]:
-    """Yield the message number of each put that was rightly rejected, but with the other error."""
-    applied: dict[str, list[Call]] = defaultdict(list)
-    for call, reply in wire.replies:
-        puts = applied[call.body.key]
+    def _judge(self, call: Call, reply: StoreBody) -> Mistake | None:
+        key = call.body.key
+        correct = _correct_reply(call.body, self._applied[key])
+        if reply == correct:
+            return None
+        history = _server_history(self._wire, call, self._misnamed)
+        if check(history, VersionedStore).verdict is not Verdict.FAIL:
+            # A Put and a Get overlap, and the Get sees the new value but is answered first.
+            return None
+        if {reply.code, correct.code} == {MISSING, MISMATCH}:
+            self._misnamed.add(call.message.number)  # harmless, so later replies are still checked
+        else:
+            self._broken.add(key)
+        others = [p.body.value for k, puts in self._applied.items() if k != key for p in puts]
+        past = _Past(self._applied[key], self._rejected[key], others)
+        return _mistake(self._wire, call, reply, past)
+
+    def _record(self, call: Call, reply: StoreBody) -> None:
+        key = call.body.key
         if reply.type == "put_ok":
-            puts.append(call)
-        elif {reply.code, _correct_reply(call.body, puts).code} == {MISSING, MISMATCH}:
-            yield call.message.number
-
-
-def _first_mistake(wire: Wire, excused: set[int]) -> Mistake | None:
-    applied: dict[str, list[Call]] = defaultdict(list)
-    explained: set[str] = set()  # keys whose replies are right in another order
-    rejected: dict[str, list[str]] = defaultdict(list)
-    for call, reply in wire.replies:
-        request, puts = call.body, applied[call.body.key]
-        if request.key in explained or not is_documented(request, reply):
-            continue
-        if reply != _correct_reply(request, puts) and not (
-            reply.code and call.message.number in excused
-        ):
-            finding = check(_server_history(wire, request.key, excused), VersionedStore)
-            if finding.verdict is not Verdict.FAIL:
-                # A Put and a Get overlap, and the Get sees the new value but is answered first.
-                explained.add(request.key)
-                continue
-            others = [p.body.value for key in applied if key != request.key for p in applied[key]]
-            return _explain(wire, call, reply, _Past(puts, rejected[request.key], others))
-        if reply.type == "put_ok":
-            puts.append(call)
-            rejected[request.key].clear()
-        elif request.type == "put":
-            rejected[request.key].append(request.value)
-    return None
+            insort(self._applied[key], call, key=lambda put: put.body.version)
+            self._rejected[key].clear()
+        elif call.body.type == "put":
+            self._rejected[key].append(call.body.value)
 
 
 def _correct_reply(request: StoreBody, puts: list[Call]) -> StoreBody:
@@ -92,23 +102,31 @@ def _correct_reply(request: StoreBody, puts: list[Call]) -> StoreBody:
     return StoreBody("error", code=MISMATCH if puts else MISSING)
 
 
-def _server_history(wire: Wire, key: str, excused: set[int]) -> list[Operation]:
-    """Return each request for a key as an operation that lasts from its arrival to its first reply."""
-    replies = {call.message.number: reply for call, reply in reversed(wire.replies)}
+def _server_history(wire: Wire, last: Call, excused: set[int]) -> list[Operation]:
+    """Return the requests for the key of `last` as operations, from arrival to the first reply.
+
+    A request that was answered after `last` counts as pending.
+    """
+    replies: dict[Call, StoreBody] = {}
+    for call, reply in wire.replies:
+        replies.setdefault(call, reply)
+        if call is last:
+            break
     history = []
     for call in wire.calls:
         request, number = call.body, call.message.number
-        if call.arrived is not None and request.key == key and request.type in ("get", "put"):
-            reply = replies.get(number, StoreBody())
-            if reply.code and number in excused:
-                continue
+        if call.arrived is None or request.key != last.body.key or number in excused:
+            continue
+        if request.type in ("get", "put"):
+            reply = replies.get(call, StoreBody())
             result = (reply.value, reply.version) if reply.type == "get_ok" else None
-            fate = call.arrived, call.answered, result, reply.code
-            history.append(Operation(str(number), request.type, arguments(request), *fate))
+            fate = call.arrived, call.answered if call in replies else None, result, reply.code
+            if call.arrived <= (last.answered or 0):
+                history.append(Operation(str(number), request.type, arguments(request), *fate))
     return history
 
 
-def _explain(wire: Wire, call: Call, reply: StoreBody, past: _Past) -> Mistake:
+def _mistake(wire: Wire, call: Call, reply: StoreBody, past: _Past) -> Mistake:
     request = call.body
     rivals = [
         other
@@ -138,8 +156,19 @@ def _explain(wire: Wire, call: Call, reply: StoreBody, past: _Past) -> Mistake:
     proof = f"{wire.server} replied {what}, {why}.{_describe_earlier(wire, call, reply, named)}"
     sent = zip(wire.replies, wire.reply_messages, strict=True)
     message = next(message for (_, each), message in sent if each is reply)
-    return Mistake(
-        broken, proof, wire.server, rejected=[message, ReplyTo(named.message) if named else None]
+    rejected: Rejectables = [message, ReplyTo(named.message) if named else None]
+    evidence = _operations_of(wire, call, named or next(reversed(past.puts), None))
+    return Mistake(broken, proof, wire.server, evidence=evidence, rejected=rejected)
+
+
+def _operations_of(wire: Wire, *calls: Call | None) -> tuple[Operation, ...]:
+    """Return the operations that have sent these requests. A fake clerk's requests name none."""
+    return tuple(
+        each
+        for each in wire.cluster.history
+        if any(
+            call and call.message.src == each.node and is_request_of(call, each) for call in calls
+        )
     )
 
 
@@ -170,35 +199,20 @@ def _broken_by_put(request: StoreBody, reply: StoreBody, past: _Past) -> Require
     if reply.code is not None and request.version != len(past.puts):
         # x is missing, and put('x', 'a', 1) -> PreconditionFailed instead of KeyDoesNotExist
         return req.RIGHT_REJECTION
-    is_confused = reply.code == MISMATCH and past.others and not (past.puts or past.rejected)
-    # Only y was put, and put('x', 'a', 0) -> PreconditionFailed, so the keys are confused.
-    # Otherwise: x has version 2, and put('x', 'c', 3) -> PutOk
-    return req.INDEPENDENT_KEYS if is_confused else req.VERSION_CHECK
+    # x has version 2, and put('x', 'c', 3) -> PutOk
+    return req.VERSION_CHECK
 
 
 def _broken_by_get(reply: StoreBody, past: _Past) -> Requirement:
-    values = [put.body.value for put in past.puts]
-    if reply.code is not None:
-        # x was put, perhaps with the value '', and get('x') -> KeyDoesNotExist
-        return req.SAME_STRINGS if values[-1:] == [""] else req.MISSING_KEY
-    if reply.value in past.rejected and reply.value not in values[-2:]:
+    value = past.puts[-1].body.value if past.puts else None
+    if reply.code is None and reply.value != value and reply.value in past.rejected:
         # 'a' was accepted and 'b' rejected, and get('x') -> GetOk('b', 1)
         return req.LAST_ACCEPTED_VALUE
-    if not values:
-        is_confused = reply.version and reply.value in past.others
-        # Only y = 'a' was put, and get('x') -> GetOk('a', 1); or it -> GetOk('', 0)
-        return req.INDEPENDENT_KEYS if is_confused else req.MISSING_KEY
-    if reply.version != len(values):
-        # 'a' was accepted, and get('x') -> GetOk('a', 0)
-        return req.CURRENT_ENTRY
-    if reply.value in past.rejected[-1:]:
-        # 'a' and 'b' were accepted and 'a' was then rejected, and get('x') -> GetOk('a', 2)
-        return req.LAST_ACCEPTED_VALUE
-    if reply.value in values or (is_plain(values[-1]) and reply.value not in past.others):
-        # 'a' and 'b' were accepted, and get('x') -> GetOk('a', 2)
-        return req.CURRENT_ENTRY
-    # '007' was accepted, and get('x') -> GetOk('7', 1)
-    return req.SAME_STRINGS
+    if reply.code is not None or value is None:
+        # x was put, and get('x') -> KeyDoesNotExist; or it was not, and get('x') -> GetOk('', 0)
+        return req.MISSING_KEY
+    # 'a' and 'b' were accepted, and get('x') -> GetOk('a', 2)
+    return req.CURRENT_ENTRY
 
 
 def _describe_past(reply: StoreBody, past: _Past) -> str:

@@ -8,15 +8,14 @@ then the call's outcome: "lost, PutOk -> Maybe" is a put that raised Maybe after
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator
 from itertools import chain, groupby, pairwise
+from typing import NamedTuple
 
 from autograder.base.wording import format_call, short
 from autograder.checkers import MAYBE, Operation
 from autograder.suites.kv import requirements as req
 from autograder.suites.support.clerks.cancellation import CANCELED
-from autograder.suites.support.clerks.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL
 from autograder.suites.support.operations.requests import MISMATCH, MISSING
 from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, Wire, is_pending
 from autograder.testkit import Kind, Requirement
@@ -27,19 +26,36 @@ _PROMPT = 10_000  # microseconds for which a clerk must wait for a reply
 _RESULTS = {None, MISSING, MISMATCH}  # the codes of the replies that end a call
 
 
+class RetryLimits(NamedTuple):
+    """The most seconds between two attempts and the most attempts per second, with their requirements."""
+
+    interval: float
+    for_interval: Requirement
+    rate: int
+    for_rate: Requirement
+
+
+CORE_LIMITS = RetryLimits(10.0, req.RETRY_INTERVAL, 200, req.REQUEST_RATE)
+TIGHT_LIMITS = RetryLimits(5.0, req.SHORT_RETRY_INTERVAL, 50, req.LOW_REQUEST_RATE)
+
+
 def clerk_mistakes(wire: Wire, operations: Iterable[Operation]) -> Iterator[Mistake]:
     """Yield the mistakes in these calls that no behavior of the server excuses."""
     for operation in operations:
         if operation.name in ("get", "put") and operation.error != CANCELED:
             attempts = ObservedAttempts(wire, operation)
-            yield from filter(None, (attempts.wrong_request(), attempts.wrong_outcome()))
+            mistakes = [*filter(None, (attempts.wrong_request(), attempts.wrong_outcome()))]
+            if mistakes and not _has_twin(wire, operation):
+                yield from mistakes
 
 
-def timing_mistakes(wire: Wire, operations: Iterable[Operation]) -> Iterator[Mistake]:
+def timing_mistakes(
+    wire: Wire, operations: Iterable[Operation], limits: RetryLimits
+) -> Iterator[Mistake]:
     """Yield a mistake for each call that retried too late or too often."""
     for operation in operations:
         attempts = ObservedAttempts(wire, operation)
-        yield from filter(None, (attempts.long_pause(), attempts.high_rate()))
+        yield from filter(None, (attempts.long_pause(limits), attempts.high_rate(limits)))
 
 
 class ObservedAttempts:
@@ -66,19 +82,14 @@ class ObservedAttempts:
 
     def _is_own(self, call: Call) -> bool:
         sender = call.operation
-        if call.body.type == "put" and sender and _matches(call, sender):
+        if call.body.type == "put" and sender and is_request_of(call, sender):
             return sender is self._operation
-        return _matches(call, self._operation)
+        return is_request_of(call, self._operation)
 
     @property
     def has_outcome(self) -> bool:
         """Whether any attempt has promptly received a result or a rejection."""
         return bool(self._prompt & _RESULTS)
-
-    @property
-    def is_unanswered(self) -> bool:
-        """Whether the clerk has sent requests, but has received no reply."""
-        return bool(self.calls) and not self._codes
 
     @property
     def extra(self) -> list[Call]:
@@ -108,7 +119,7 @@ class ObservedAttempts:
             return mistake
         if not self._is_true(operation.returned):
             # applied but its reply lost, PreconditionFailed -> PreconditionFailed
-            return self._other_request() or mistake
+            return self._other_request() or mistake._replace(proof=mistake.proof + self._truth())
         if operation.name == "get":
             # The clerk puts 'a', and a get returns ('a', 1) without a request. Nobody else has
             # written, and the clerk may know the entry from its other calls.
@@ -117,6 +128,19 @@ class ObservedAttempts:
         # Without any Put: a put of version 0 sends a Get, sees version 1 -> PreconditionFailed
         return mistake.without_harm() if self.calls else mistake._replace(requirement=req.ONLY_PUT)
 
+    def _applied_puts(self) -> list[Call]:
+        applied = (call for call, reply in self._wire.replies if reply.type == "put_ok")
+        return [call for call in applied if call.body.key == self._operation.args[0]]
+
+    def _truth(self) -> str:
+        """Return a sentence with the entry that a get should have seen, or "" if there was none."""
+        puts = [
+            put for put in self._applied_puts() if (put.answered or 0) < self._operation.invoked
+        ]
+        if self._operation.name != "get" or not puts:
+            return ""
+        return f" When it began, the key had {short(puts[-1].body.value)} with version {len(puts)}."
+
     def _is_true(self, returned: int) -> bool:
         """Return whether the outcome agrees with the puts that the server has applied.
 
@@ -124,8 +148,7 @@ class ObservedAttempts:
         the number of applied puts, which lies between `first` and `last` during the call.
         """
         operation = self._operation
-        applied = (call for call, reply in self._wire.replies if reply.type == "put_ok")
-        puts = [call for call in applied if call.body.key == operation.args[0]]
+        puts = self._applied_puts()
         first = sum((put.answered or 0) < operation.invoked for put in puts)
         last = sum((put.arrived or 0) <= returned for put in puts)
         versions = range(first, last + 1)  # of the key during the call
@@ -169,7 +192,7 @@ class ObservedAttempts:
         """Return the mistake of a call that has sent the request of another call."""
         operation = self._operation
         sent = [call for call in self._from_own_task if call.body.type == operation.name]
-        others = [call for call in sent if not _matches(call, operation)]
+        others = [call for call in sent if not is_request_of(call, operation)]
         # put('x', 'b', 1) and put('x', 'c', 1) share a clerk, and the first retries with 'c'.
         return self._blame_request(req.OWN_REQUEST, others[0]) if others else None
 
@@ -177,20 +200,12 @@ class ObservedAttempts:
         """Return the mistake of a clerk that has sent a request for which no caller had asked."""
         operation, history = self._operation, self._wire.cluster.history
         for call in (each for each in self._from_own_task if each.body.type == operation.name):
-            if call.message.dest != self._wire.server:
-                # A clerk for n1 sends its Put to n2, the server of a clerk that was created later.
-                return self._blame_request(req.OWN_SERVER, call)
             is_probe = operation.name == "get" and self.calls
             asked = (each.args for each in chain([operation], history))
             if not is_probe and arguments(call.body) not in asked:
-                # put('x', 'a', 0) retries with version 1, or put('x', 'a\n', 0) sends 'a'. Only the
-                # second has changed an unusual string. A get that also reads another key is
+                # put('x', 'a', 0) retries with version 1. A get that also reads another key is
                 # harmless.
-                strings = zip(operation.args[:2], arguments(call.body), strict=False)
-                is_unusual = any(given != sent and not is_plain(given) for given, sent in strings)
-                return self._blame_request(
-                    req.SAME_STRINGS if is_unusual else req.SAME_REQUEST, call
-                )
+                return self._blame_request(req.SAME_REQUEST, call)
         return None
 
     def _blame_request(self, broken: Requirement, call: Call) -> Mistake:
@@ -199,28 +214,28 @@ class ObservedAttempts:
         request = f"{describe_request(call.body)} to {call.message.dest}"
         return self._blame(broken, f"For {self._operation}, {client} {verb} {request}.", call)
 
-    def long_pause(self) -> Mistake | None:
+    def long_pause(self, limits: RetryLimits) -> Mistake | None:
         """Return the mistake of a clerk that has waited too long for its next attempt."""
         times = sorted([*self._times, *(call.sent for call in self._from_own_task)])
         gaps = (((end - start) / 1e6, end) for start, end in pairwise(times))
-        pause, end = next((gap for gap in gaps if gap[0] > MAX_RETRY_INTERVAL + 0.1), (0, None))
+        pause, end = next((gap for gap in gaps if gap[0] > limits.interval + 0.1), (0, None))
         if not pause or (self.has_outcome and not self._operation.returned):
             # No long pause; or PutOk, and the call never returns, which breaks another rule.
             return None
-        # lost, and then no attempt for 6 s
+        # lost, and then no attempt for 12 s
         proof = f"The clerk was silent for {pause:.1f} s. {self}{self.timing}"
         retry = next(
             (call for call in (*self.calls, *self._from_own_task) if call.sent == end), None
         )
-        return self._blame(req.RETRY_INTERVAL, proof, retry)._replace(moment=end)
+        return self._blame(limits.for_interval, proof, retry)._replace(moment=end)
 
-    def high_rate(self) -> Mistake | None:
+    def high_rate(self, limits: RetryLimits) -> Mistake | None:
         """Return the mistake of a clerk that has sent too many attempts in a second."""
-        for first, last in zip(self.calls, self.calls[MAX_REQUEST_RATE:], strict=False):
+        for first, last in zip(self.calls, self.calls[limits.rate :], strict=False):
             if (span := (last.sent - first.sent) / 1e6) < 0.99:  # timers may round a period down
-                # 51 attempts in 0.5 s, because each one times out after 10 ms
-                proof = f"The clerk sent {MAX_REQUEST_RATE + 1} requests in {span:.2f} s. {self}"
-                return self._blame(req.REQUEST_RATE, proof, last)
+                # 201 attempts in 0.8 s, because each one times out after 4 ms
+                proof = f"The clerk sent {limits.rate + 1} requests in {span:.2f} s. {self}"
+                return self._blame(limits.for_rate, proof, last)
         return None
 
     def _wrong_error(self) -> Requirement | None:
@@ -288,8 +303,8 @@ class ObservedAttempts:
             case [value, version] if (value, version) in entries:
                 return None
             case [str(), int(version)] if entries and version == entries[-1][1]:
-                # GetOk('a', 1) -> ('b', 1); or, with an unusual string, GetOk('a\n', 1) -> ('a', 1)
-                return req.CURRENT_ENTRY if is_plain(entries[-1][0]) else req.SAME_STRINGS
+                # GetOk('a', 1) -> ('b', 1)
+                return req.CURRENT_ENTRY
             case [str(value), int()] if entries and value == entries[-1][0]:
                 # GetOk('a', 1) -> ('a', 0)
                 return req.CURRENT_ENTRY
@@ -331,21 +346,29 @@ def describe_reply(reply: StoreBody) -> str:
     return format_call(reply.name, reply.value, reply.version) if is_entry else reply.name
 
 
-def is_plain(text: str) -> bool:
-    """Return whether a string is so ordinary that its form cannot explain a failure."""
-    return re.fullmatch(r"\d|[a-z][a-z\d]{0,8}( [a-z\d.]{1,9}){0,3}", text) is not None
-
-
-def _matches(call: Call, operation: Operation) -> bool:
+def is_request_of(call: Call, operation: Operation) -> bool:
+    """Return whether a request has an operation's arguments, and was sent during that operation."""
     request = call.body.type, arguments(call.body)
     return request == (operation.name, operation.args) and is_pending(operation, call.sent)
 
 
+def _has_twin(wire: Wire, put: Operation) -> bool:
+    """Return whether a put's process ran an equal put meanwhile, whose requests look the same."""
+    return put.name == "put" and any(
+        (other.node, other.name, other.args) == (put.node, put.name, put.args)
+        and _are_concurrent(other, put)
+        for other in wire.cluster.history
+    )
+
+
+def _are_concurrent(one: Operation, other: Operation) -> bool:
+    first, second = sorted((one, other), key=lambda operation: operation.invoked)
+    return one is not other and (first.returned is None or second.invoked < first.returned)
+
+
 def _overlap(one: Operation, other: Operation) -> bool:
     """Return whether two different calls of one clerk were in progress at the same time."""
-    first, second = sorted((one, other), key=lambda operation: operation.invoked)
-    is_concurrent = first.returned is None or second.invoked < first.returned
-    return one is not other and one.client == other.client and is_concurrent
+    return one.client == other.client and _are_concurrent(one, other)
 
 
 def _fate(call: Call, reply: StoreBody | None, retry: int) -> str:

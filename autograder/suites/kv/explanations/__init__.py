@@ -1,1 +1,0 @@
-"""The explanations of a failed run: its cause, and the evidence to quote."""
