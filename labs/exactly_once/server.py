@@ -20,7 +20,6 @@ class Server(Node):
     @handler
     async def get(self, request: Get) -> GetOk:
         """Return the key's current value. Reads are safe to repeat, so duplicates run again."""
-        # Rule 6 and the handout's invariants also apply to a get.
         raise NotImplementedError("Server.get is not implemented")
 
     @handler

@@ -35,7 +35,7 @@ class Server(Node):
     @handler
     async def get(self, request: Get) -> GetOk:
         """Return the key's current value. Reads are safe to repeat, so duplicates run again."""
-        # BEGIN SOLUTION: Rule 6 and the handout's invariants also apply to a get.
+        # BEGIN SOLUTION
         last = self._sessions.get(request.client)
         # Only a later request proves that the client no longer needs the saved result.
         if last is not None and request.number > last.number:

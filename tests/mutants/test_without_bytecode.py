@@ -14,7 +14,8 @@ from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 
 RUN = """
 from autograder.testing import run_test, suite_of
-print(run_test(suite_of("exactly_once")["test_memory_of_many_operations"], "root").seen)
+test = suite_of("exactly_once", optional=True)["test_memory_of_skipped_numbers"]
+print(run_test(test, "root").seen)
 """
 
 

@@ -2,7 +2,7 @@
 
 The server and the clerk are each tested against a fake of the other, in `harness/fakes.py`.
 `scenarios/generated.py` generates a server's new, duplicate and old requests. After a failure,
-`explanations/causes.py` judges each program by the messages that it received and sent.
+`explanations/causes.py` quotes the messages that led to it.
 """
 
 MODULES = (
@@ -32,6 +32,7 @@ LONG = (
     "test_memory_of_large_puts",
     "test_memory_of_many_clerks",
     "test_memory_of_many_operations",
+    "test_memory_of_skipped_numbers",
     "test_paused_clerk",
     "test_quick",
     "test_same_again",

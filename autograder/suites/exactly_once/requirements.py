@@ -8,7 +8,6 @@ EXACTLY_ONCE = Rule("exactly_once", "Exactly once", 2, guarantee="exactly-once e
 CLERKS = Rule("exactly_once", "Clerks", 3)
 RETRIES = Rule("exactly_once", "Retries", 4)
 MEMORY = Rule("exactly_once", "Memory", 6)
-INVALID_REQUESTS = Rule("exactly_once", "Invalid requests", 7)
 NUMBERS = Rule("exactly_once", "Sequence numbers identify operations", section=INVARIANTS)
 DUPLICATES = Rule("exactly_once", "Duplicates get the original result", section=INVARIANTS)
 OLD_REQUESTS = Rule("exactly_once", "Old requests are never applied", section=INVARIANTS)
@@ -81,36 +80,30 @@ IGNORES_OLD = Requirement(
 SERVER_REPLIES = Requirement(
     None, Kind.PROGRESS, "The server replies to every request without delay."
 )
-REJECTS_MALFORMED = Requirement(
-    INVALID_REQUESTS,
-    Kind.DEVIATION,
-    "The server rejects a malformed request with MalformedRequest or NotSupported.",
-)
-SURVIVES_INVALID = Requirement(
-    INVALID_REQUESTS,
-    Kind.PROGRESS,
-    "After a request with an invalid or a huge sequence number, the server still serves other "
-    "clerks.",
-)
 BOUNDED_MEMORY = Requirement(
     MEMORY,
     Kind.COST,
-    "Apart from the current values, the server keeps at most 600 bytes per clerk, however many "
-    "requests it has sent, and the reply to an append until the next one.",
+    "Apart from the current values, the server keeps one small entry per clerk, however many "
+    "requests it has sent, with at most the reply to its latest request.",
 )
 FREES_VALUES = Requirement(
     MEMORY,
     Kind.COST,
     "The server keeps no overwritten value, not even inside a saved request, reply or exception.",
+    clause="Large values",
 )
 FREES_REPLIES = Requirement(
     MEMORY,
     Kind.COST,
     "The server frees overwritten values, and the reply to an append when its clerk's next "
     "request arrives, even if that is a get or skips a number.",
+    clause="Large replies",
 )
 FORGETS_READERS = Requirement(
-    MEMORY, Kind.COST, "The server keeps nothing for a clerk that has only called get."
+    MEMORY,
+    Kind.COST,
+    "The server keeps nothing for a clerk that has only called get.",
+    clause="Readers",
 )
 
 # The clerk
@@ -126,6 +119,7 @@ NEW_AFTER_CANCEL = Requirement(
     Kind.SAFETY,
     "The call after a canceled operation is a new operation, with a higher sequence number.",
     "exactly-once execution",
+    clause="Canceled calls",
 )
 NEW_NUMBER = Requirement(
     NUMBERS,
@@ -144,26 +138,10 @@ KEEPS_ID = Requirement(
     "A clerk uses one client ID for all its operations, so that the server keeps one entry for it.",
 )
 ENDS_WHEN_CANCELED = Requirement(
-    CLERKS, Kind.PROGRESS, "An operation ends when the application cancels it."
-)
-SAME_REQUEST = Requirement(
-    EXACTLY_ONCE,
-    Kind.SAFETY,
-    "All requests for one operation are identical, with the same client ID, sequence number and "
-    "value.",
-    "exactly-once execution",
-)
-REPORTS_REPLY = Requirement(
-    EXACTLY_ONCE,
-    Kind.SAFETY,
-    "An operation returns only after the server has replied to one of its own requests.",
-    "linearizability",
-)
-SAME_STRINGS = Requirement(
-    OPERATIONS,
-    Kind.SAFETY,
-    "The clerk passes on keys, values and results unchanged.",
-    "data integrity",
+    CLERKS,
+    Kind.PROGRESS,
+    "An operation ends when the application cancels it.",
+    clause="Canceled calls",
 )
 KEEPS_RETRYING = Requirement(
     RETRIES,
@@ -173,10 +151,16 @@ KEEPS_RETRYING = Requirement(
 RETRY_INTERVAL = Requirement(
     RETRIES,
     Kind.PROGRESS,
-    "The clerk retries at least every 5 s, and returns when it receives a reply.",
+    "The clerk retries within 5 s, keeps retrying, and returns when it receives a reply.",
+)
+SHORT_RETRY_INTERVAL = Requirement(
+    RETRIES,
+    Kind.PROGRESS,
+    "The clerk retries at least every 5 s, however many attempts have failed.",
+    clause="Long outage",
 )
 PACE = Requirement(
     RETRIES,
     Kind.COST,
-    "If no message is lost or delayed, a clerk completes at least 100 operations per second.",
+    "If no message is lost or delayed, a clerk completes at least 50 operations per second.",
 )

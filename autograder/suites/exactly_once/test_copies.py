@@ -18,7 +18,7 @@ HALF_AN_HOUR = 1_800.0  # seconds
 _OUTAGE = 5 * HALF_AN_HOUR  # through which a clerk keeps retrying
 
 
-@points(4)
+@points(5)
 @enforces(2, 5)
 async def test_copies_at_once(cluster: Cluster) -> None:
     """A request and a simultaneous duplicate are applied once, with one result, whatever their number."""
@@ -34,7 +34,7 @@ async def test_copies_at_once(cluster: Cluster) -> None:
         await store.clerks[0].put(key, "a")
         copies = (store.send_append(client, 1, key, "b") for _ in range(2))
         results = await race(cluster, store.server, gap, *copies)
-        requirement = req.NO_ERROR if {*results} == {None} else req.LINEARIZABLE
+        requirement = req.ACCEPTS_NEW if {*results} == {None} else req.LINEARIZABLE
         requirement.check(
             {*results} - {None} == {"a"},
             f"an append to the value 'a' and its duplicate returned {results}; expected 'a' for both",
@@ -42,7 +42,7 @@ async def test_copies_at_once(cluster: Cluster) -> None:
         await store.clerks[0].must_get(key, "ab")
 
 
-@points(4)
+@points(6)
 @enforces(2, 5)
 @enforces(section="What must always hold")
 async def test_copies_after_later_operations(cluster: Cluster) -> None:
@@ -68,7 +68,7 @@ async def test_copies_after_later_operations(cluster: Cluster) -> None:
     await store.must_repeat("third", 3, "j", "b", old="a")
 
 
-@points(4)
+@points(5)
 @enforces(2, 5)
 @enforces(section="What must always hold")
 async def test_copies_after_other_clerks(cluster: Cluster) -> None:
@@ -83,19 +83,18 @@ async def test_copies_after_other_clerks(cluster: Cluster) -> None:
     await asyncio.sleep(6)
     for clerk in store.clerks:
         await clerk.must_get("k", "other!")
-    long = 300 * "\xf6ther \N{GRINNING FACE} "  # longer in bytes than in characters
-    await other.put("k", long)
+    await other.put("k", "old")
     with cluster.network.cut({store.endpoint.id}, {one.id}):
-        append = asyncio.ensure_future(one.must_append("k", "?", old=long))
-        await store.wait_for_value(other, "k", f"{long}?")
-        await other.put("k", 400 * "longer ")
+        append = asyncio.ensure_future(one.must_append("k", "?", old="old"))
+        await store.wait_for_value(other, "k", "old?")
+        await other.put("k", "newer")
     await append
     for clerk in (third, one):
-        await clerk.must_get("k", 400 * "longer ")
+        await clerk.must_get("k", "newer")
 
 
-@points(2)
-@enforces(5)
+@points(4)
+@enforces(2, 5)
 @enforces(section="What must always hold")
 @needs_virtual_time
 async def test_copies_half_an_hour_late(cluster: Cluster) -> None:

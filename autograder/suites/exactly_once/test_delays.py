@@ -15,14 +15,14 @@ from autograder.testkit import Cluster, First, enforces, points, rules
 OPERATIONS = 300
 FAR_DELAY = 0.5  # seconds, one way
 DELAYED = 6  # messages of each operation; later ones are fast, so a fixed timeout works too
-TIME_LIMIT = 3.0  # seconds for all `OPERATIONS` in sequence: ten times the time they need
+TIME_LIMIT = 6.0  # seconds for all `OPERATIONS` in sequence: twenty times the time they need
 
 
 @points(2)
 @enforces(4)
 @enforces(section="What must always hold")
 async def test_quick(cluster: Cluster) -> None:
-    """When no messages are lost or delayed, a clerk completes at least 100 operations per second."""
+    """When no messages are lost or delayed, a clerk completes at least 50 operations per second."""
     store = await start(cluster)
     (clerk,) = store.clerks
     began = cluster.now

@@ -11,11 +11,10 @@ from autograder.suites.exactly_once.harness.store import start, start_clerks
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.operations.rates import first_gap, send_times
 from autograder.suites.support.operations.stalls import end_after_stall
-from autograder.testkit import Cluster, enforces, points
+from autograder.testkit import Cluster, enforces, hardening, points
 
 # exceeds the recursion limit, and the number of times that a float can be doubled
 VERY_MANY = 1_100
-LONG = 1_000_000 * "x"
 # seconds: the delay that a lost message may cause, plus the successful attempt
 LOSS_LIMIT = 5.0 + 0.5
 
@@ -33,12 +32,9 @@ async def test_lost_request(cluster: Cluster) -> None:
         await clerk.must_append("k", "!", f"{n}", LOSS_LIMIT)
         store.lose_requests(1)
         await clerk.must_get("k", f"{n}!", LOSS_LIMIT)
-    store.lose_requests(1)
-    await clerk.must_append("long", LONG, "", LOSS_LIMIT)
-    await clerk.must_get("long", LONG)
 
 
-@points(4)
+@points(5)
 @enforces(2, 4)
 async def test_lost_answer_to_a_put(cluster: Cluster) -> None:
     """A put whose replies were lost is not applied again after another clerk's put."""
@@ -52,7 +48,7 @@ async def test_lost_answer_to_a_put(cluster: Cluster) -> None:
     await other.must_get("k", "other")
 
 
-@points(4)
+@points(6)
 @enforces(2, 4)
 @enforces(section="What must always hold")
 async def test_lost_answer_to_an_append(cluster: Cluster) -> None:
@@ -68,7 +64,7 @@ async def test_lost_answer_to_an_append(cluster: Cluster) -> None:
     await other.must_get("k", "abc")
 
 
-@points(3)
+@hardening(3)
 @enforces(4)
 @needs_virtual_time
 async def test_two_hundred_losses(cluster: Cluster) -> None:
@@ -90,7 +86,7 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
     types = "append", "put", "get"  # together, because a write may also send a get
     times = sorted(time for type in types for time in send_times(cluster, type))
     pause, end = first_gap(times, math.nextafter(LOSS_LIMIT, 0))  # the limit itself is too long
-    req.RETRY_INTERVAL.check(
+    req.SHORT_RETRY_INTERVAL.check(
         not pause,
         f"a clerk waited {pause:.1f} s between two requests; the limit is 5 s",
         moment=end,

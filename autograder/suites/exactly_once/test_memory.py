@@ -13,7 +13,7 @@ from autograder.suites.exactly_once.checks.memory import (
 )
 from autograder.suites.exactly_once.harness.store import TIDY, Clerk, Store, start_server
 from autograder.suites.support.marks import needs_processes
-from autograder.testkit import Cluster, enforces, points
+from autograder.testkit import Cluster, enforces, hardening, points
 
 # this test takes most of the suite's time, so it starts first and others run in parallel
 CLERKS = 10_500
@@ -23,21 +23,18 @@ KEYS = 20  # per clerk
 SHORT = 250 * "."
 MIB = 1 << 20
 LARGE = ('"large"\n\\' + 55 * ".") * (10 * MIB >> 6)
-# The final emoji makes Python use four bytes for each character, although JSON needs only one.
-WIDE = "w" * 3_000 + "\N{GRINNING FACE}"
+_PER_CLERK = 2_000  # bytes; an entry with a client ID, a number and a short reply needs about 250
 
 
-@points(3)
+@points(5)
 @enforces(2, 3, 6)
 @needs_processes
 async def test_memory_of_many_clerks(cluster: Cluster) -> None:
-    """The server keeps at most 600 bytes for each of 10,500 clerks, and never forgets or confuses them."""
+    """The server keeps at most 2 kB for each of 10,500 clerks, and never forgets or confuses them."""
     store = await start_server(cluster, CLERKS, program=TIDY)
     await store.send_append("early", 1, "early", "a")
-    async with limit_growth(store, at_most=600 * CLERKS + MIB // 2):  # with room for the values
+    async with limit_growth(store, at_most=_PER_CLERK * CLERKS):
         for batch in batches(store.clerks):
-            await batch[0].put("wide", WIDE)
-            await store.at_once(clerk.append("wide", ".") for clerk in batch[::10])
             await store.at_once(clerk.put(f"{n}", clerk.id) for n, clerk in enumerate(batch))
     await store.at_once(clerk.must_get(f"{n}", clerk.id) for n, clerk in enumerate(batch))
     await store.send_append("early", 1, "early", "a")
@@ -49,7 +46,7 @@ async def test_memory_of_many_clerks(cluster: Cluster) -> None:
     )
 
 
-@points(3)
+@hardening(3)
 @enforces(6)
 @needs_processes
 async def test_memory_of_large_puts(cluster: Cluster) -> None:
@@ -67,7 +64,7 @@ async def test_memory_of_large_puts(cluster: Cluster) -> None:
         await asyncio.sleep(6)  # until the old duplicate has arrived
 
 
-@points(4)
+@hardening(4)
 @enforces(6)
 @enforces(section="What must always hold")
 @needs_processes
@@ -99,12 +96,23 @@ async def _check_retry_among_large_replies(store: Store) -> None:
     await store.must_repeat("first", 1, "j", "b", old="a")
 
 
-@points(3)
+@points(8)
 @enforces(6)
 @needs_processes
 async def test_memory_of_many_operations(cluster: Cluster) -> None:
     """The server keeps no more for a clerk that has sent many requests than for one that has sent one."""
-    store = await start_server(cluster, 100, step=3, program=TIDY)
+    await _check_many_operations(await start_server(cluster, 100, program=TIDY))
+
+
+@hardening(1)
+@enforces(3, 6)
+@needs_processes
+async def test_memory_of_skipped_numbers(cluster: Cluster) -> None:
+    """The server's memory does not grow with a clerk's requests, even if their numbers have gaps."""
+    await _check_many_operations(await start_server(cluster, 100, step=3, program=TIDY))
+
+
+async def _check_many_operations(store: Store) -> None:
 
     async def append_and_restore(keys: list[str], value: str) -> None:
         """End with a put, because a value may need more space after an append, as a buffer does."""
@@ -121,7 +129,7 @@ async def test_memory_of_many_operations(cluster: Cluster) -> None:
             await append_and_restore(keys, SHORT)
 
 
-@points(2)
+@hardening(2)
 @enforces(6)
 @needs_processes
 async def test_memory_of_gets(cluster: Cluster) -> None:

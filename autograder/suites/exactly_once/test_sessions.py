@@ -19,7 +19,7 @@ from autograder.suites.exactly_once.harness.store import (
 from autograder.suites.support.clerks.cancellation import CANCELABLE, call_and_cancel
 from autograder.suites.support.operations.stalls import end_after_stall
 from autograder.suites.support.stores.appends import check_appends, unique
-from autograder.testkit import Cluster, SessionLost, enforces, points, rules
+from autograder.testkit import Cluster, SessionLost, enforces, hardening, points, rules
 
 # Enough for a collision among random client IDs of 16 bits. IDs of 32 bits collide in 1 of 1,300 runs,
 # which is one reason why `LONG` gives that test only a third of the seeds.
@@ -51,8 +51,8 @@ async def test_clerks_that_come_and_go(cluster: Cluster) -> None:
         await caller.session.invoke("change_clerks")
 
 
-@points(2)
-@enforces(3, 6)
+@hardening(2)
+@enforces(2, 3, 6)
 @enforces(section="What must always hold")
 async def test_given_up(cluster: Cluster) -> None:
     """A canceled write is applied at most once, and each call has its clerk's ID and a higher number."""
@@ -69,7 +69,7 @@ async def test_given_up(cluster: Cluster) -> None:
         await write(key, "b")
         await caller.get(key)
         await store.check()
-    await store.audit_clerks()
+    await store.audit_clerks(with_gets=True)
 
 
 @points(4)
@@ -92,7 +92,7 @@ async def test_clerk_of_a_restarted_process(cluster: Cluster) -> None:
         await cluster.restart(clerk.member)
 
 
-@points(3)
+@points(4)
 @enforces(2, 5)
 async def test_killed_clerks(cluster: Cluster) -> None:
     """The pending operation of a crashed clerk is applied at most once, and the other clerks continue."""
@@ -116,7 +116,7 @@ async def test_killed_clerks(cluster: Cluster) -> None:
     )
 
 
-@points(2)
+@points(3)
 @enforces(2, 5)
 async def test_last_request_of_a_killed_clerk(cluster: Cluster) -> None:
     """A late duplicate of a crashed clerk's last request has no effect."""

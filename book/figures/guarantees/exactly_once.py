@@ -33,7 +33,7 @@ GUARANTEES = {
         "clock": no(NO_CALENDAR),
     },
     "operations complete once the server is reachable": {
-        "loss": shown("test_lost_request", "test_two_hundred_losses"),
+        "loss": shown("test_lost_request", "test_unreliable_network"),
         "duplication": shown("test_everything_twice"),
         "delay": shown("test_late_answers"),
         "partition": shown("test_one_way_cuts"),

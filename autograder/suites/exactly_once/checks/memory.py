@@ -73,5 +73,5 @@ async def check_freed_by_next_request(store: Store) -> None:
             await store.send(client, 3, type, long_key)
 
     await check_no_leak(
-        store.cluster, append_and_proceed, partial(_idle_memory, store), req.BOUNDED_MEMORY
+        store.cluster, append_and_proceed, partial(_idle_memory, store), req.FREES_REPLIES
     )

@@ -12,11 +12,13 @@ from autograder.suites.support.operations.wire import Call, Mistake, StoreBody, 
 from autograder.testkit import Requirement
 
 
-def numbering_mistakes(wire: Wire) -> Iterator[Mistake]:
+def numbering_mistakes(wire: Wire, with_gets: bool) -> Iterator[Mistake]:
     """Yield each request ID that is not new, and each needless change of a clerk's client ID."""
     by_id: dict[str, tuple[Operation, StoreBody]] = {}
     by_clerk: dict[str, tuple[Operation, StoreBody]] = {}
     for operation, call in _requests(wire):
+        if operation.name == "get" and not with_gets:
+            continue
         new = call.body
         latest = by_id.get(new.client) or by_clerk.get(operation.client)
         by_id[new.client] = by_clerk[operation.client] = operation, new

@@ -7,11 +7,9 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from autograder.base.wording import short
-from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.checks.request_ids import describe_request
-from autograder.suites.support.operations.requests import OLD_REQUEST
-from autograder.suites.support.operations.wire import Mistake, StoreBody, Wire
-from autograder.testkit import Requirement
+from autograder.suites.support.explanations.causes import Cause
+from autograder.suites.support.operations.wire import StoreBody, Wire
 
 OPERATIONS = ("get", "put", "append")
 
@@ -57,7 +55,7 @@ def _exchanges(wire: Wire) -> Iterator[_Exchange]:
                 answered.add(request)
 
 
-def server_mistakes(wire: Wire, all_errors: bool) -> Iterator[Mistake]:
+def wrong_replies(wire: Wire, all_errors: bool) -> Iterator[Cause]:
     """Replay the requests in the order of the server's replies, and yield the wrong replies.
 
     Without `all_errors`, an error reply counts only if a clerk has raised that error.
@@ -75,26 +73,22 @@ def server_mistakes(wire: Wire, all_errors: bool) -> Iterator[Mistake]:
             and each.status != "old"
             and ((each.client, code) in raised or all_errors)
         ):
-            broken = req.ACCEPTS_NEW if code == OLD_REQUEST else req.NO_ERROR
-            yield _blame(wire, log, broken if each.status == "new" else req.ANSWERS_DUPLICATE, each)
+            yield _blame(wire, log, each)
             uncertain[request.key] |= request.type != "get" and each.status == "new"
         elif request.type != "get" and each.status != "new":
             ignored[request.key].append(each)
             # No clerk waits for an old request, so a wrong result for it explains no failure.
             if each.status != "old" and code is None and each.result != originals[request].result:
-                yield _blame(wire, log, req.SAME_RESULT, each, correct=originals[request].result)
+                yield _blame(wire, log, each, correct=originals[request].result)
         elif code is None:
             write, copies = writes.get(request.key), ignored.pop(request.key, [])
             value = write.result + write.request.value if write else ""
             if request.type != "put" and each.result != value and not uncertain[request.key]:
                 context = [write, each] if write else [each]
-                copies.sort(key=lambda copy: copy.status == "old")  # rule 2 covers both
+                copies.sort(key=lambda copy: copy.status == "old")
                 if copy := next((c for c in copies if _shows(each, value, c.request.value)), None):
-                    broken = req.IGNORES_OLD if copy.status == "old" else req.IGNORES_DUPLICATE
-                    yield _blame(wire, log, broken, copy, *context, correct=value)
-                is_plain = not copies and len({other.client for other in log}) == 1
-                broken = req.RIGHT_VALUE if is_plain else req.LINEARIZABLE
-                yield _blame(wire, log, broken, each, *context, correct=value)
+                    yield _blame(wire, log, copy, *context, correct=value)
+                yield _blame(wire, log, each, *context, correct=value)
             if request.type != "get":
                 originals[request] = writes[request.key] = each
 
@@ -108,11 +102,10 @@ def _shows(read: _Exchange, correct: str, written: str) -> bool:
 def _blame(
     wire: Wire,
     log: list[_Exchange],
-    broken: Requirement,
     suspect: _Exchange,
     *context: _Exchange,
     correct: str | None = None,
-) -> Mistake:
+) -> Cause:
     """List a mishandled request with its original, the requests before it, and its effect."""
     before = [each for each in log if each.position < suspect.position]
     original = [each for each in before if each.request == suspect.request][:1]
@@ -121,8 +114,8 @@ def _blame(
     shown = sorted({*original, *own, *others, suspect, *context}, key=lambda each: each.position)
     rows = "\n".join(map(str, shown))
     if any(each.request.number < 1 for each in shown):
-        return Mistake(broken, f"A clerk sent a number below 1, and {wire.server} replied:\n{rows}")
-    if broken is req.SAME_RESULT:
+        return Cause(f"A clerk sent a number below 1, and {wire.server} replied:\n{rows}")
+    if correct is not None and not context:  # a duplicate with another result
         first = {each.request: each.result for each in reversed(log)}
         right = [
             e.result
@@ -133,8 +126,7 @@ def _blame(
             rows += f"\nIt did repeat a result that was not empty: {short(right[0])}."
     expected = "succeed" if correct is None else f"be {short(correct)}"
     proof = f"Related replies of {wire.server}; the last one should {expected}:\n{rows}"
-    return Mistake(
-        broken,
+    return Cause(
         proof,
         wire.server,
         rejected=[wire.reply_messages[each.position] for each in (suspect, *context[::-1])],

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Coroutine, Iterable
 from contextlib import asynccontextmanager
 from typing import Any
 
@@ -13,7 +13,7 @@ from autograder.checkers import KeyValue, Operation
 from autograder.cluster.message_faults import describe_losses
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.checks.request_ids import numbering_mistakes
-from autograder.suites.exactly_once.explanations.causes import find_mistake
+from autograder.suites.exactly_once.explanations.causes import find_cause
 from autograder.suites.exactly_once.harness.fakes import (
     OPERATION_TIMEOUT,
     FakeServer,
@@ -23,7 +23,8 @@ from autograder.suites.support.clerks.handle import ClerkHandle
 from autograder.suites.support.clerks.livelock import LivelockMonitor
 from autograder.suites.support.explanations.causes import explain_failures
 from autograder.suites.support.operations.pending import operation_name
-from autograder.suites.support.operations.symptoms import Symptom
+from autograder.suites.support.operations.requests import OLD_REQUEST
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom, declare_symptoms
 from autograder.suites.support.operations.wire import Wire
 from autograder.suites.support.stores.appends import check_appends, unique
 from autograder.testkit import (
@@ -41,12 +42,25 @@ from labs.node import RPCError
 SERVER = "exactly_once/server.py:Server"
 CLERK = "exactly_once/clerk.py:Clerk"
 CALLER = f"{SUITES}/exactly_once/apps/callers.py:Caller"
-SERVERS = SUITES / "exactly_once" / "apps" / "servers.py"
-FORGIVING, TIDY = f"{SERVERS}:Forgiving", f"{SERVERS}:Tidy"
+TIDY = f"{SUITES}/exactly_once/apps/servers.py:Tidy"
 BATCH_TIMEOUT = 10.0  # seconds for all operations of `Store.at_once`, on a reliable network
 DELIVERY_TIME = 0.002  # seconds until all messages in flight have arrived
 _FEW = 8  # clerks and keys that the final check covers; a test with more has checks of its own
 _SETTLING_TIME = 5.0  # seconds until delayed duplicates have arrived
+# Every operation of this store succeeds, so each result that a test does not expect is false.
+_WRONG_RESULTS = (
+    *(Symptom.WRONG_VALUE, Symptom.WRONG_OLD_VALUE),
+    *(Symptom.APPLIED_TWICE, Symptom.LOST_APPEND, Symptom.REORDERED),
+)
+_SYMPTOMS = {
+    Symptom.OVERDUE: req.RETRY_INTERVAL,
+    Symptom.NO_REPLY: req.SERVER_REPLIES,
+    Symptom.GAVE_UP: req.KEEPS_RETRYING,
+    Symptom.UNDOCUMENTED_ERROR: req.NO_ERROR,
+    **dict.fromkeys(_WRONG_RESULTS, req.LINEARIZABLE),
+}
+# For a test with one clerk and no faults, in which no request can be taken for a duplicate.
+WRONG_VALUES = dict.fromkeys(_WRONG_RESULTS, req.RIGHT_VALUE)
 
 
 class Clerk(ClerkHandle):
@@ -89,6 +103,16 @@ class Clerk(ClerkHandle):
             problem = f"returned {short(actual)}; expected the old value {short(old)}"
             raise self._failure(Symptom.WRONG_OLD_VALUE, problem, "append", key, value)
 
+    async def _run(
+        self, seconds: float, type: Any, name: str, *args: Any, raises: Collection[int] = ()
+    ) -> Any:
+        try:
+            return await super()._run(seconds, type, name, *args, raises=raises)
+        except OperationFailed as failed:
+            if failed.evidence[0].error == OLD_REQUEST:
+                failed.with_record(req.NEW_OPERATION.record({}))
+            raise
+
 
 class Store:
     """The system under test: a server and its clerks, with fault injection and checks.
@@ -102,7 +126,8 @@ class Store:
         self.endpoint = server  # the student's server or a fake
         self.clerks = clerks
         self._unrecorded: set[str] = set()  # keys with writes that the history lacks
-        explain_failures(cluster, server.id, find_mistake)
+        declare_symptoms(cluster, _SYMPTOMS)
+        explain_failures(cluster, server.id, find_cause)
         fake = isinstance(clerks[0].session, NumberingClerk)
         members = () if fake else (clerk.member for clerk in clerks)
         self.processes = {member.id: member for member in members}.values()
@@ -210,6 +235,7 @@ class Store:
                 return
             await asyncio.sleep(0.1)
             actual = await reader.get(key)
+        await self.check()  # the value may be false, and not only late
         raise req.TAKES_EFFECT.broken(
             f"{operation_name(reader.id, 'get', key)} still returned {short(actual)} after 10 s; "
             f"expected {short(value)}"
@@ -227,10 +253,10 @@ class Store:
         with req.LINEARIZABLE.checking():
             assert_linearizable(self.cluster.history, KeyValue)
 
-    async def audit_clerks(self) -> None:
+    async def audit_clerks(self, with_gets: bool = False) -> None:
         """Check the history, and then the request IDs, which can be wrong without any effect on it."""
         await self.check()
-        for mistake in numbering_mistakes(Wire(self.cluster, self.endpoint.id)):
+        for mistake in numbering_mistakes(Wire(self.cluster, self.endpoint.id), with_gets):
             raise mistake.without_harm().violation()
 
     async def verify(self) -> None:

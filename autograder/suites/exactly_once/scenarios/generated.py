@@ -5,10 +5,21 @@ from __future__ import annotations
 import asyncio
 from random import Random
 
+from autograder.cluster.runner.violation import record_of
+from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.harness.store import DELIVERY_TIME, Store
 from autograder.suites.support.operations.endpoints import attach_client
 from autograder.suites.support.operations.pending import operation_name
-from autograder.suites.support.operations.requests import Outcome, Request, call, is_result
+from autograder.suites.support.operations.requests import (
+    OK,
+    OLD_REQUEST,
+    Outcome,
+    Request,
+    RequestFailed,
+    call,
+    is_result,
+)
+from autograder.suites.support.operations.symptoms import Symptom, citing
 from autograder.suites.support.scenarios.walks import action, run_walks
 from autograder.suites.support.stores.server_walk import Sent, ServerWalk
 from autograder.suites.support.stores.store_models import AppendModel
@@ -20,10 +31,14 @@ _IDS = "{walk}-{clerk}", "{walk}:{clerk}", "{clerk}-{walk}", 100 * "_" + "{walk}
 _BOUNDARIES = 10, 100, 2**8, 2**16, 2**31, 2**32, 2**53  # which sequence numbers cross
 _LARGE = 70_000 * "\xe9"
 _SILENCE = 1.0  # seconds to wait for a reply that the server may omit
+_WRONG_DUPLICATE = {
+    Symptom.WRONG_VALUE: req.SAME_RESULT,
+    Symptom.UNDOCUMENTED_ERROR: req.ANSWERS_DUPLICATE,
+}
 
 
 class DuplicateWalk(ServerWalk):
-    """Requests of clerks that share a process, and that retry and cancel their operations."""
+    """Requests of clerks that share a process, and that retry their operations."""
 
     store = AppendModel
     deduplicates = True
@@ -32,24 +47,18 @@ class DuplicateWalk(ServerWalk):
         super().__init__(system.cluster, number)
         self.system = system
         self._process = attach_client(self.cluster, f"p{number}", "scripted clerks")
-        self._delayed: list[Sent] = []
+        self._id = _IDS[0]
 
     async def start(self, random: Random) -> None:
         await super().start(random)
         self.cluster.allow(self.cluster.now + 3_600)
-        self.clients, self._id = random.choice(_CLERKS), random.choice(_IDS)
-        if random.random() < 0.25:
-            self.values = "", "a", random.choice(("", "b", _LARGE))
-        if random.random() < 0.4:
-            first = random.choice(_BOUNDARIES) - 2
-            self._numbers.update(dict.fromkeys(self.clients, first - 1))
-            self.log(f"the sequence numbers start at {first}")
 
     async def send(self, sent: Sent) -> Request:
         client, server = self._id.format(walk=self.number, clerk=sent.client), self.system.server.id
         body = {**self.model.body(sent.command), "client": client, "number": sent.number}
         name = operation_name(sent.client, *sent.command)
-        return Request(name, call(self._process, server, body))
+        request = Request(name, call(self._process, server, body))
+        return request.between(self.cluster, self._process.id, server)
 
     async def send_together(self, batch: list[Sent], random: Random) -> list[Request]:
         requests = []
@@ -115,6 +124,51 @@ class DuplicateWalk(ServerWalk):
         for request in answered or requests:
             await request.expect(self.outcomes[sent], within=self.reply_limit)
 
+    async def verify(self) -> None:
+        latest = {sent.client: sent for sent in self.outcomes}
+        for sent in latest.values():
+            if sent.command[0] != "get":
+                await self._deliver(sent)
+        await super().verify()
+
+    async def _deliver(self, sent: Sent, copies: int = 1) -> None:
+        """Deliver a duplicate or an old request, which must have no effect."""
+        how = "late" if sent not in self.outcomes else "again"
+        times = f", {copies} times" if copies > 1 else ""
+        name = operation_name(sent.client, *sent.command)
+        self.log(f"{name} with number {sent.number} arrives {how}{times}")
+        for _ in range(copies):
+            request = await self.send(sent)
+            if sent.number < self._numbers[sent.client]:
+                await _optional_outcome(request)  # no clerk waits for it, so any reply will do
+            elif sent.command[0] == "get":
+                allowed = dict.fromkeys((self.model.outcome(sent.command), self.outcomes[sent]))
+                self.outcomes[sent] = await request.expect(*allowed, within=self.reply_limit)
+            else:
+                with citing(_WRONG_DUPLICATE):
+                    why = "that was its first reply"
+                    await self._expect(request, sent, self.outcomes[sent], why)
+
+
+class CancelingWalk(DuplicateWalk):
+    """The same for hardening: clerks also cancel calls, and have odd names, numbers and values."""
+
+    unusual_inputs = True
+
+    def __init__(self, system: Store, number: int) -> None:
+        super().__init__(system, number)
+        self._delayed: list[Sent] = []
+
+    async def start(self, random: Random) -> None:
+        await super().start(random)
+        self.clients, self._id = random.choice(_CLERKS), random.choice(_IDS)
+        if random.random() < 0.25:
+            self.values = "", "a", random.choice(("", "b", _LARGE))
+        if random.random() < 0.4:
+            first = random.choice(_BOUNDARIES) - 2
+            self._numbers.update(dict.fromkeys(self.clients, first - 1))
+            self.log(f"the sequence numbers start at {first}")
+
     @action(4, always=True)
     async def cancel(self, random: Random) -> None:
         """Let a clerk's next request overtake that of a canceled write."""
@@ -132,11 +186,7 @@ class DuplicateWalk(ServerWalk):
             await self._deliver_delayed()
 
     async def verify(self) -> None:
-        latest = {sent.client: sent for sent in self.outcomes}
         await self._deliver_delayed()
-        for sent in latest.values():
-            if sent.command[0] != "get":
-                await self._deliver(sent)
         await super().verify()
 
     async def _deliver_delayed(self) -> None:
@@ -145,23 +195,8 @@ class DuplicateWalk(ServerWalk):
         for sent in [each for each in self._delayed if each.client in writers]:
             self._delayed.remove(sent)
             await self._deliver(sent)
-            await self.run(self.new("c5", ("get", sent.command[1])))
-
-    async def _deliver(self, sent: Sent, copies: int = 1) -> None:
-        """Deliver a duplicate or an old request, which must have no effect."""
-        how = "late" if sent not in self.outcomes else "again"
-        times = f", {copies} times" if copies > 1 else ""
-        name = operation_name(sent.client, *sent.command)
-        self.log(f"{name} with number {sent.number} arrives {how}{times}")
-        for _ in range(copies):
-            request = await self.send(sent)
-            if sent.number < self._numbers[sent.client]:
-                await _optional_outcome(request)  # no clerk waits for it, so any reply will do
-            elif sent.command[0] == "get":
-                allowed = dict.fromkeys((self.model.outcome(sent.command), self.outcomes[sent]))
-                self.outcomes[sent] = await request.expect(*allowed, within=self.reply_limit)
-            else:
-                await self._expect(request, sent, self.outcomes[sent], "that was its first reply")
+            with citing({Symptom.WRONG_VALUE: req.IGNORES_OLD}):
+                await self.run(self.new("c5", ("get", sent.command[1])))
 
 
 async def _optional_outcome(request: Request) -> Outcome | None:
@@ -170,7 +205,26 @@ async def _optional_outcome(request: Request) -> Outcome | None:
     return None
 
 
-async def walk_server(store: Store, walks: int) -> None:
+def _is_error(outcome: Outcome | None) -> bool:
+    return isinstance(outcome, int) and outcome != OK
+
+
+async def walk_server(store: Store, walks: int, walk: type[DuplicateWalk] = DuplicateWalk) -> None:
     """Run walks on the student's server, unless time is real."""
-    if store.cluster.engine.virtual:
-        await run_walks(store.cluster, lambda number: DuplicateWalk(store, number), walks, steps=14)
+    started: list[DuplicateWalk] = []
+
+    def new_walk(number: int) -> DuplicateWalk:
+        started.append(walk(store, number))
+        return started[-1]
+
+    try:
+        if store.cluster.engine.virtual:
+            await run_walks(store.cluster, new_walk, walks, steps=14)
+    except RequestFailed as failed:
+        # This store rejects nothing, so even `KeyDoesNotExist` is an error and not a false result.
+        outcomes = failed.outcome, *started[-1].outcomes.values()
+        if failed.symptom is Symptom.WRONG_VALUE and any(map(_is_error, outcomes)):
+            failed.with_record(req.NO_ERROR.record({}))
+        elif failed.outcome == OLD_REQUEST and record_of(failed) is None:
+            failed.with_record(req.ACCEPTS_NEW.record({}))
+        raise
