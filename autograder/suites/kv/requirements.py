@@ -98,6 +98,9 @@ FINISHES = Requirement(
     "An operation ends once messages get through: the clerk keeps retrying, the server replies, "
     "and the clerk stops at a result or a rejection.",
 )
+ENDS_AT_REPLY = Requirement(
+    RETRIES, Kind.PROGRESS, "An operation ends once it has received a result or a rejection."
+)
 OWN_REQUEST = Requirement(
     RETRIES,
     Kind.SAFETY,

@@ -308,7 +308,8 @@ async def start_clerks(
     store = Store(cluster, endpoint, [Clerk(cluster, session) for session in sessions])
     if clerks <= _FEW:
         verify_at_end(cluster, store.verify)
-        cluster.trace.watchers.append(LivelockMonitor(cluster, 250))  # there is no rate limit
+        monitor = LivelockMonitor(cluster, req.RETRY_INTERVAL, 250)  # there is no rate limit
+        cluster.trace.watchers.append(monitor)
     return store
 
 

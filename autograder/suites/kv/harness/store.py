@@ -96,7 +96,7 @@ class Store:
         declare_symptoms(cluster, _SYMPTOMS)
         explain_failures(cluster, server.id, find_cause)
         cluster.trace.diagnoses.append(partial(explain_result_type, cluster, server.id))
-        cluster.trace.watchers.append(LivelockMonitor(cluster))
+        cluster.trace.watchers.append(LivelockMonitor(cluster, req.ENDS_AT_REPLY))
         verify_at_end(cluster, self.verify)
 
     @property

@@ -6,7 +6,7 @@ from autograder.suites.support.clerks.contract import PROMPT
 from autograder.suites.support.operations.pending import operation_name
 from autograder.suites.support.operations.requests import UNAVAILABLE
 from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
-from autograder.testkit import Cluster, Event
+from autograder.testkit import Cluster, Event, Requirement
 
 
 class LivelockMonitor:
@@ -15,8 +15,8 @@ class LivelockMonitor:
     The first reply should end the operation, and about twice `limit` replies end the run.
     """
 
-    def __init__(self, cluster: Cluster, limit: int = 25) -> None:
-        self._cluster, self._limit = cluster, limit
+    def __init__(self, cluster: Cluster, broken: Requirement, limit: int = 25) -> None:
+        self._cluster, self._broken, self._limit = cluster, broken, limit
         # Each request's time, operation and type.
         self._sent: dict[tuple[str, int | None], tuple[int, int, str]] = {}
         self._replies: dict[tuple[int, str, int], int] = {}
@@ -46,4 +46,5 @@ class LivelockMonitor:
         if count >= self._limit + sum(end is None or end > stuck.invoked for end in ends):
             name = operation_name(stuck.client, stuck.name, *stuck.args)
             problem = f"{name} was still waiting after {count} replies; expected it to return"
-            self._cluster.engine.fail(OperationFailed(Symptom.OVERDUE, problem, [stuck]))
+            failure = OperationFailed(Symptom.OVERDUE, problem, [stuck])
+            self._cluster.engine.fail(failure.with_record(self._broken.record({})))

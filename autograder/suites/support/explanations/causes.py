@@ -50,9 +50,9 @@ def cites(error: Exception, *requirements: Requirement) -> Requirement | None:
 
 
 def explain_failures(
-    cluster: Cluster, server: str, find: Callable[[Wire, Exception], Cause | Mistake | None]
-) -> Callable[[Exception], Exception | None]:
-    """Install and return a diagnosis that adds the cause that `find` sees behind a failure."""
+    cluster: Cluster, server: str, find: Callable[[Wire, Exception], Cause | None]
+) -> None:
+    """Install a diagnosis that adds the cause that `find` sees behind a failure."""
 
     def explain(error: Exception) -> Exception | None:
         is_check = isinstance(error, AssertionError if record_of(error) else Violation)
@@ -60,12 +60,9 @@ def explain_failures(
             return None
         if (cause := find(Wire(cluster, server), error)) is None:
             return None
-        evidence, leads = evidence_of(error), cause.leads
-        if isinstance(cause, Mistake) and not (evidence or cites(error, cause.requirement)):
-            leads = leads or bool(cause.at_fault) or not timed_out(error)
         if cause.proof in str(error):
             sentence = str(error)
-        elif leads:
+        elif cause.leads:
             sentence = mistake_then_symptom(cause.proof, error)
         else:
             sentence = f"{error}\n{cause.proof}"
@@ -73,13 +70,12 @@ def explain_failures(
             error,
             sentence,
             at_fault=cause.at_fault,
-            involved=[*(operation.client for operation in evidence), server],
+            involved=[*(operation.client for operation in evidence_of(error)), server],
             moment=cause.moment,
             rejected=cause.rejected,
         )
 
     cluster.trace.diagnoses.append(explain)
-    return explain
 
 
 def blame_delay(wire: Wire, clerk: str) -> Cause:

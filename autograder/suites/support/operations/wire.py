@@ -87,12 +87,11 @@ class Mistake(NamedTuple):
     proof: str = ""
     at_fault: str = ""
     moment: int | None = None
-    leads: bool = False  # whether the proof precedes even a check's message about an operation
     evidence: tuple[Operation, ...] = ()
     rejected: Rejectables = None
 
     def violation(self) -> Violation:
-        """Return the failure to raise if no other check has failed."""
+        """Return the failure for a check to raise."""
         return self.requirement.broken(
             self.proof,
             self.evidence,
@@ -101,11 +100,13 @@ class Mistake(NamedTuple):
             rejected=self.rejected,
         )
 
-    def without_harm(self, kind: Kind = Kind.DEVIATION) -> Mistake:
+    def without_harm(self) -> Mistake:
         """Return the mistake without a safety label, for a run in which no result was wrong."""
         if self.requirement.kind is not Kind.SAFETY:
             return self
-        return self._replace(requirement=replace(self.requirement, kind=kind, guarantee=""))
+        return self._replace(
+            requirement=replace(self.requirement, kind=Kind.DEVIATION, guarantee="")
+        )
 
 
 def most_serious(mistakes: Iterable[Mistake | None]) -> Mistake | None:
