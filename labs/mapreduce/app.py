@@ -20,7 +20,7 @@ KNOWN = {"word_count": "WordCount", "inverted_index": "InvertedIndex", "word_sea
 
 
 class App(Protocol):
-    """The user's two functions (Dean & Ghemawat 2004, section 2). Keys and values are any strings.
+    """The user's two functions (Dean & Ghemawat 2004, section 2). Keys and values are strings.
 
     Both must be deterministic, because a task may be executed more than once and every execution
     must produce the same files (section 3.3).
@@ -31,7 +31,7 @@ class App(Protocol):
         ...
 
     def reduce(self, key: str, values: list[str]) -> str:
-        """Return the output for `key`, given all values that `map` emitted, in input order."""
+        """Return the output for `key`, given all values that `map` emitted, in any order."""
         ...
 
 

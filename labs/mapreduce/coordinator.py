@@ -17,7 +17,7 @@ from mapreduce.messages import (
     Wait,
 )
 
-TASK_TIMEOUT = 10.0  # seconds until an unfinished task may be reassigned, from step 3 on
+TASK_TIMEOUT = 10.0  # seconds until an unfinished task may be reassigned, from step 4 on
 
 # From step 2a on: what must the coordinator remember? See section 3.2.
 # Your code here.
@@ -26,11 +26,11 @@ TASK_TIMEOUT = 10.0  # seconds until an unfinished task may be reassigned, from 
 class Coordinator(Node):
     """A scheduler that assigns the tasks of one job to workers.
 
-    From step 2b on, no reduce task is assigned until every map task has completed. From step 3 on,
+    From step 2b on, no reduce task is assigned until every map task has completed. From step 4 on,
     a task that is unfinished after ten seconds is reassigned.
 
     Args:
-        files: The input files, one per map task. The list may be empty.
+        files: The input files, one per map task.
         n_reduce: The number of reduce tasks, at least 1.
     """
 
@@ -49,7 +49,7 @@ class Coordinator(Node):
     @handler
     async def map_done(self, request: MapDone) -> Noted:
         """Handle a worker's report that it has completed a map task."""
-        # From step 3 on, a report can arrive after its task was reassigned.
+        # From step 4 on, a report can arrive after its task was reassigned.
         raise NotImplementedError("Coordinator.map_done is not implemented")
 
     @handler

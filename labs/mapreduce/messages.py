@@ -4,9 +4,8 @@
     GetTask                    MapTask | ReduceTask | Wait | Exit
     MapDone, ReduceDone        Noted
 
-You may change these messages, because no test requires them. Any message may be lost,
-delayed or duplicated. Map and reduce tasks have separate report types, so that a delayed
-"map 3 is done" cannot be mistaken for "reduce 3 is done".
+You may change these messages, because no test requires them. Map and reduce tasks have separate
+report types, so that a slow worker's "map 3 is done" cannot be mistaken for "reduce 3 is done".
 """
 
 from dataclasses import dataclass

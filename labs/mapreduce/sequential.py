@@ -22,13 +22,15 @@ def sequential(app: App, files: Iterable[str], folder: str | Path) -> str:
 
 
 def merged(folder: str | Path) -> str:
-    """Merge the `mr-out-*` files in `folder`, sorted by key, for comparison with `sequential`.
+    """Merge the output files in `folder`, sorted by key, for comparison with `sequential`.
 
     Raises:
         ValueError: An output line is malformed.
     """
     lines: list[str] = []
     for path in Path(folder).glob("mr-out-*"):
+        if not path.name.removeprefix("mr-out-").isdecimal():
+            continue  # a killed worker's temporary file
         # newline="\n" stops Python from treating a carriage return as a line ending.
         with path.open(encoding="utf-8", newline="\n") as file:
             lines += file

@@ -24,7 +24,7 @@ from mapreduce.messages import (
     Wait,
 )
 
-TASK_TIMEOUT = 10.0  # seconds until an unfinished task may be reassigned, from step 3 on
+TASK_TIMEOUT = 10.0  # seconds until an unfinished task may be reassigned, from step 4 on
 
 # BEGIN SOLUTION: From step 2a on: what must the coordinator remember? See section 3.2.
 
@@ -103,11 +103,11 @@ def _now() -> float:
 class Coordinator(Node):
     """A scheduler that assigns the tasks of one job to workers.
 
-    From step 2b on, no reduce task is assigned until every map task has completed. From step 3 on,
+    From step 2b on, no reduce task is assigned until every map task has completed. From step 4 on,
     a task that is unfinished after ten seconds is reassigned.
 
     Args:
-        files: The input files, one per map task. The list may be empty.
+        files: The input files, one per map task.
         n_reduce: The number of reduce tasks, at least 1.
     """
 
@@ -142,7 +142,7 @@ class Coordinator(Node):
     @handler
     async def map_done(self, request: MapDone) -> Noted:
         """Handle a worker's report that it has completed a map task."""
-        # BEGIN SOLUTION: From step 3 on, a report can arrive after its task was reassigned.
+        # BEGIN SOLUTION: From step 4 on, a report can arrive after its task was reassigned.
         # A worker reports only after committing its files, and every execution produces the same
         # files, so a late or duplicated report is still true (section 3.3).
         self._record_contact(request.worker)

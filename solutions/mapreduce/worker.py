@@ -22,8 +22,8 @@ from mapreduce.app import App, format_line, read_input
 from mapreduce.messages import Exit, GetTask, MapDone, MapTask, ReduceDone, ReduceTask, Wait
 
 POLL = 0.1  # seconds that an idle worker waits before it requests a task again
-CALL_TIMEOUT = 0.3  # seconds to wait for a reply before retrying
-TRIES = 50  # consecutive failed attempts before a worker gives up (15 s in total)
+CALL_TIMEOUT = 0.3  # seconds to wait for a reply
+TRIES = 50  # only for hardening: failed attempts before a worker gives up (15 s in total)
 
 # BEGIN SOLUTION: From step 2a on, all workers must agree on the reduce task of a key.
 _ReplyT = TypeVar("_ReplyT")
@@ -45,8 +45,8 @@ def _partition(key: str, n_reduce: int) -> int:
 class Worker(Node):
     """A node that requests tasks from the coordinator and executes them until the job is complete.
 
-    From step 3 on, intermediate and output files appear atomically. From step 5 on, the worker gives
-    up if the coordinator stops replying.
+    From step 3 on, intermediate and output files appear atomically. From step 5 on, the worker exits
+    if the coordinator stops replying.
 
     Args:
         coordinator: The coordinator's node ID.
@@ -65,7 +65,7 @@ class Worker(Node):
 
     async def main(self) -> None:
         """Execute tasks until the job is complete or, from step 5 on, the coordinator is gone."""
-        # BEGIN SOLUTION: Request a task, execute it, report it. From step 4 on, calls can time out.
+        # BEGIN SOLUTION: Request a task, execute it, report it. From step 5 on, a call can fail.
         try:
             while not isinstance(task := await self._call_with_retries(GetTask(self._name)), Exit):
                 await self._execute(task)

@@ -1,7 +1,7 @@
 """The rules of the `mapreduce` handout, and the requirements that the suite's checks cite.
 
-A safety requirement is one whose violation a run shows directly. Any other mistake gets a safety label
-only when it explains such a violation; see `explanations/causes.py`.
+A safety requirement is one whose violation a check observes directly. A job that merely stalls or raises an
+exception gets no safety label, whatever the cause.
 """
 
 from autograder.base.failure import INVARIANTS
@@ -14,7 +14,6 @@ ORDER = Rule("mapreduce", "Order", 4)
 TASK_TIMEOUT = Rule("mapreduce", "Task timeout", 5)
 NETWORK = Rule("mapreduce", "Unreliable network", 6)
 SHUTDOWN = Rule("mapreduce", "Shutdown", 7)
-MEMORY = Rule("mapreduce", "Memory", 8)
 PARTITIONING = Rule("mapreduce", "Partitioning is deterministic", section=INVARIANTS)
 COMPLETION = Rule("mapreduce", "Completed tasks have their files", section=INVARIANTS)
 REPORTS = Rule("mapreduce", "Reports identify their task", section=INVARIANTS)
@@ -25,15 +24,9 @@ EARLIEST_GIVE_UP = 15.0  # seconds without a reply, after which a worker may exi
 _CORRECTNESS = "the correctness of the output"
 _DURABILITY = "the durability of completed tasks"
 
-PROGRESSES = Requirement(
-    None, Kind.PROGRESS, "The workers keep running tasks until every output file exists."
-)
 
-VALID_TASKS = Requirement(
-    TASKS,
-    Kind.PROGRESS,
-    "There is one map task per input, in the order of `files`, "
-    "and there are `n_reduce` reduce tasks. Both are numbered from 0.",
+PROGRESSES = Requirement(
+    TASKS, Kind.PROGRESS, "The workers keep running tasks until every output file exists."
 )
 MAPS_EVERY_INPUT = Requirement(TASKS, Kind.DEVIATION, "The app's `map` is called for every input.")
 MAP_ARGUMENTS = Requirement(
@@ -47,12 +40,6 @@ RIGHT_VALUES = Requirement(
     Kind.SAFETY,
     "Every pair from `map` reaches `reduce` once and unchanged, and every result reaches the output.",
     _CORRECTNESS,
-)
-ORDERED_VALUES = Requirement(
-    TASKS,
-    Kind.DEVIATION,
-    "`reduce` receives the values of a key in the order of the inputs.",
-    clause="Order of values",
 )
 
 OUTPUT_FORMAT = Requirement(
@@ -96,7 +83,10 @@ FILES_REMAIN = Requirement(
     _DURABILITY,
 )
 KEEPS_INTERMEDIATES = Requirement(
-    COMPLETION, Kind.DEVIATION, "The files of a completed map task exist until the job is complete."
+    FILES,
+    Kind.DEVIATION,
+    "The files of a completed map task exist until the job is complete.",
+    clause="No early cleanup",
 )
 
 ATOMIC_FILES = Requirement(
@@ -104,11 +94,6 @@ ATOMIC_FILES = Requirement(
     Kind.SAFETY,
     "An intermediate or output file is complete from the moment it exists.",
     "atomic output",
-)
-OWN_TEMPORARY = Requirement(
-    ATOMIC_OUTPUT,
-    Kind.PROGRESS,
-    "A worker's unfinished file is safe from other workers, even if they run the same task.",
 )
 TEMPORARY_NAMES = Requirement(
     ATOMIC_OUTPUT,
@@ -128,15 +113,29 @@ PARALLEL = Requirement(
     Kind.PROGRESS,
     "The tasks of the current phase run on all available workers, including those that join later.",
 )
-SPREADS_KEYS = Requirement(
-    ORDER, Kind.PROGRESS, "Keys are spread over all reduce tasks, so that these run in parallel."
-)
 
+RECOVERS = Requirement(
+    TASK_TIMEOUT,
+    Kind.PROGRESS,
+    "If a worker crashes or is slow, the other workers take over its task and finish the job.",
+)
 REASSIGNS = Requirement(
     TASK_TIMEOUT,
     Kind.PROGRESS,
-    "If a task is not reported complete within ten seconds, an idle worker receives it within five more.",
+    "If a task is not reported complete within ten seconds, an idle worker receives it within 15 more.",
     clause="Idle workers",
+)
+REASSIGNS_PROMPTLY = Requirement(
+    TASK_TIMEOUT,
+    Kind.PROGRESS,
+    "If a task is not reported complete within ten seconds, an idle worker receives it within five more.",
+    clause="Prompt takeover",
+)
+FINISHES_LONG_TASKS = Requirement(
+    TASK_TIMEOUT,
+    Kind.PROGRESS,
+    "The job finishes even if a task takes longer than ten seconds on every worker.",
+    clause="Long tasks",
 )
 RUNS_ONCE = Requirement(
     TASK_TIMEOUT,
@@ -144,26 +143,32 @@ RUNS_ONCE = Requirement(
     "A task runs again only if it has not been reported complete, "
     "and ten seconds have passed since its latest assignment.",
 )
-ACCEPTS_LATE_REPORTS = Requirement(
-    TASK_TIMEOUT,
-    Kind.COST,
-    "A task that has been reported complete does not run again, however long it took.",
-)
-REPORTS_TASKS = Requirement(
-    TASK_TIMEOUT,
-    Kind.PROGRESS,
-    "A worker reports each task that it completes, so that the task does not run again.",
-)
 
+
+TOLERATES_NETWORK = Requirement(
+    NETWORK,
+    Kind.PROGRESS,
+    "The job finishes although the network loses, delays, duplicates and reorders messages.",
+    clause="Lossy network",
+)
 RETRIES = Requirement(
-    NETWORK, Kind.PROGRESS, "A worker soon tries again if a request gets no reply."
+    NETWORK, Kind.PROGRESS, "A worker tries again if a request gets no reply.", clause="Retries"
 )
 
 STAYS = Requirement(
+    SHUTDOWN, Kind.PROGRESS, "The coordinator and the workers run until the job is complete."
+)
+KEEPS_TRYING = Requirement(
     SHUTDOWN,
     Kind.PROGRESS,
-    "The coordinator and the workers run until the job is complete. "
-    "A worker may give up earlier only after trying for 15 s without a reply.",
+    "A worker leaves an unfinished job only after trying for 15 s without a reply.",
+    clause="Brief silence",
+)
+WORKER_EXITS = Requirement(
+    SHUTDOWN,
+    Kind.PROGRESS,
+    "A worker's `main` returns within 60 s if its coordinator does not reply.",
+    clause="Silent coordinator",
 )
 COMPLETE_AT_EXIT = Requirement(
     SHUTDOWN,
@@ -176,20 +181,7 @@ COORDINATOR_EXITS = Requirement(
     Kind.PROGRESS,
     "The coordinator's `main` returns within 30 s after the job is complete.",
 )
-WORKER_EXITS = Requirement(
-    SHUTDOWN,
-    Kind.PROGRESS,
-    "A worker's `main` returns once the job is complete, or within 60 s if its coordinator does not reply.",
-)
-OBEYS_EXIT = Requirement(
-    SHUTDOWN,
-    Kind.DEVIATION,
-    "A worker's `main` returns when the worker is notified that the job is complete.",
-)
 
-BOUNDED_MEMORY = Requirement(
-    MEMORY, Kind.COST, "For an input of 4 MB, a worker's memory grows by at most 40 MiB."
-)
 
 ONE_PARTITION = Requirement(
     PARTITIONING,
@@ -207,14 +199,4 @@ WRITES_FILES = Requirement(
     COMPLETION,
     Kind.PROGRESS,
     "Map task X writes mr-X-Y for reduce task Y, which writes mr-out-Y, all in `folder` (rule 2).",
-)
-EMPTY_BEFORE_REPORT = Requirement(
-    COMPLETION,
-    Kind.DEVIATION,
-    "A reduce task creates its file before it is reported, even if it has no output (rule 2).",
-)
-REPORTS_OWN_TASK = Requirement(
-    REPORTS,
-    Kind.PROGRESS,
-    "A report has the kind and the number of the task that the worker completed.",
 )

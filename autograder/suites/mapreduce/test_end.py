@@ -5,10 +5,9 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.checks.invariants import check_exit_is_obeyed
 from autograder.suites.mapreduce.harness.inputs import many_words, texts
-from autograder.suites.mapreduce.harness.job import END_LIMIT, Job
-from autograder.suites.mapreduce.harness.workers import HANDOVER
+from autograder.suites.mapreduce.harness.job import END_LIMIT, Job, new_job
+from autograder.suites.mapreduce.harness.workers import HANDOVER, TAKEOVER_LIMIT
 from autograder.suites.mapreduce.scenarios.recovery import (
     join,
     kill,
@@ -18,10 +17,10 @@ from autograder.suites.mapreduce.scenarios.recovery import (
     start_job,
 )
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testkit import Cluster, enforces, points
+from autograder.testkit import Cluster, enforces, hardening, points
 
 JOIN_INTERVAL = 4.0  # seconds between workers that join a completed job
-_SLOW_REDUCE = END_LIMIT + 5  # seconds, so that a coordinator cannot wait for another attempt
+_SLOW_REDUCE = TAKEOVER_LIMIT + HANDOVER  # seconds, so that another worker receives the task
 
 
 @points(5)
@@ -29,11 +28,18 @@ _SLOW_REDUCE = END_LIMIT + 5  # seconds, so that a coordinator cannot wait for a
 @enforces(section="What must always hold")
 async def test_nobody_exits_early(cluster: Cluster) -> None:
     """No node exits before the output is complete, even if a task is slow or completes twice."""
-    job = Job(cluster, texts(cluster, 3), lenient=True)
+    job = new_job(cluster, texts(cluster, 3))
     slow = cluster.random.choice(job.words())
     await job.start(3, **{"map": 0.2, "map book-1.txt": 4, f"reduce {slow}": 5})
     await check_complete_at_first_exit(cluster, job)
-    job = Job(cluster, many_words(cluster, 60), folder="overlapping", lenient=True)
+    for _ in scenarios(cluster):
+        # One reduce task is reported twice, while the worker of another is dead.
+        job = new_job(cluster, many_words(cluster, 60), folder="abandoned")
+        await job.start_overlapping("reduce")
+        await kill(job, job.workers[1])
+        await job.finish()
+        await job.close()
+    job = new_job(cluster, many_words(cluster, 60), folder="overlapping")
     await job.start_overlapping("reduce")
     await check_complete_at_first_exit(cluster, job)
 
@@ -47,9 +53,8 @@ async def check_complete_at_first_exit(cluster: Cluster, job: Job) -> None:
             f"{job.coordinator.id} or a worker exits",
         )
     except AssertionError as timeout:
-        raise (req.COORDINATOR_EXITS if job.is_complete() else req.PROGRESSES).broken(
-            str(timeout)
-        ) from None
+        requirement = req.COORDINATOR_EXITS if job.is_complete() else job.progress_requirement()
+        raise requirement.broken(str(timeout)) from None
     first = next(m for m in (job.coordinator, *job.workers) if not m.running)
     if not job.is_complete():
         raise req.STAYS.broken(
@@ -64,36 +69,19 @@ async def check_complete_at_first_exit(cluster: Cluster, job: Job) -> None:
 @points(3)
 @enforces(7)
 async def test_everybody_ends(cluster: Cluster) -> None:
-    """The coordinator exits within 30 s of completion, even if new workers join.
-
-    All workers exit too, and a notified worker does not wait for the coordinator to exit.
-    """
-    job = Job(cluster, texts(cluster), lenient=True)
-    await job.start(2)
-    await job.done()
-    while job.coordinator.running and cluster.now < job.done_at + END_LIMIT:
-        await job.add_worker()
-        await asyncio.sleep(JOIN_INTERVAL)
+    """The coordinator exits within 30 s of completion, and all workers exit too."""
+    job = new_job(cluster, texts(cluster))
+    await job.start(3)
+    await job.finish()
     await job.wait_for_all_exits()
-    for _ in scenarios(cluster):
-        # A notified worker must exit even while its coordinator waits for another worker.
-        job = await start_job(cluster, {"book": "whale"}, n_reduce=1)
-        worker = await join(job, "; its reduce takes 1 s", reduce=1)
-        await job.begun("reduce")
-        idle = await join(job)
-        await asyncio.sleep(0.3)
-        await kill(job, idle)
-        await job.done()
-        await job.wait_until(job.is_settled, END_LIMIT)
-        check_exit_is_obeyed(job.observations(), worker)
 
 
-@points(2)
+@points(4)
 @enforces(7)
 @needs_crash_points
 async def test_everybody_ends_when_some_were_absent(cluster: Cluster) -> None:
     """Crashed, paused or busy workers do not block shutdown, and the survivors exit once they resume."""
-    job = Job(cluster, texts(cluster, 3), lenient=True)
+    job = new_job(cluster, texts(cluster, 3))
     await job.start(3, map=25)
     crashed, paused, _ = job.workers
     await job.begun("map", 3)
@@ -105,35 +93,48 @@ async def test_everybody_ends_when_some_were_absent(cluster: Cluster) -> None:
     await cluster.resume(paused)
     await job.wait_for_worker_exits(since=max(cluster.now, 26))
     for _ in scenarios(cluster):
-        # The last report comes from a slow worker, after its replacement has been killed.
+        # A slow worker writes the last file, after its replacement has been killed.
         job = await start_job(cluster, {"book": "whale"}, n_reduce=1)
-        await join(job, f"; its reduce takes {_SLOW_REDUCE:g} s", reduce=_SLOW_REDUCE)
+        await join(job, f"; its first reduce takes {_SLOW_REDUCE:g} s", first_reduce=_SLOW_REDUCE)
         await job.begun("reduce")
         await asyncio.sleep(_SLOW_REDUCE - HANDOVER)
         await kill_newcomer(job)
         await recover(job)
+        await join(job)  # a coordinator may ignore a worker that has timed out
         await job.wait_for_all_exits()
 
 
-@points(1)
+@hardening(1)
 @enforces(6, 7)
 async def test_everybody_ends_when_messages_are_lost(cluster: Cluster) -> None:
-    """All nodes exit, although a worker has crashed and the coordinator's last messages are lost."""
-    job = Job(cluster, texts(cluster, 2), lenient=True)
+    """All nodes exit, although a worker has crashed and the coordinator's last messages are lost.
+
+    Workers that keep joining the completed job do not keep its coordinator running.
+    """
+    job = new_job(cluster, texts(cluster, 2), unreliable=True)
     await job.start(3, map=0.5)
     await asyncio.sleep(0.3)
     await cluster.crash(job.idle())  # the coordinator may wait for this worker
-    cluster.network.rule(job.lose_final_messages(2.0))
+    losses = cluster.network.rule(job.lose_final_messages(2.0))
     await job.done()
     await job.add_worker()  # the coordinator has never seen this one
     await job.wait_for_all_exits()
+    losses.remove()
+    for _ in scenarios(cluster):
+        job = await start_job(cluster, {"book": "whale"}, n_reduce=1)
+        await join(job)
+        await job.done()
+        while job.coordinator.running and cluster.now < job.done_at + END_LIMIT:
+            await join(job)
+            await asyncio.sleep(JOIN_INTERVAL)
+        await job.wait_for_all_exits()
 
 
-@points(2)
+@hardening(2)
 @enforces(7)
 async def test_worker_gives_up_without_coordinator(cluster: Cluster) -> None:
     """A worker, idle or busy, exits after failing to reach its coordinator for 15 to 60 s."""
-    job = Job(cluster, texts(cluster, 1), lenient=True)
+    job = new_job(cluster, texts(cluster, 1), unreliable=True)
     await job.start(2, map=5)
     await asyncio.sleep(2)
     await cluster.crash(job.coordinator)

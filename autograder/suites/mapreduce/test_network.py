@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from random import Random
 
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.checks.invariants import check_no_repeats
 from autograder.suites.mapreduce.harness.inputs import many_words, texts
-from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.job import new_job
 from autograder.suites.mapreduce.harness.workers import (
     BEFORE_TIMEOUT,
     GIVE_UP_LIMIT,
@@ -16,6 +17,7 @@ from autograder.suites.mapreduce.harness.workers import (
 )
 from autograder.suites.mapreduce.scenarios import sweeps
 from autograder.suites.mapreduce.scenarios.recovery import (
+    OVERDUE,
     check_take_over,
     finish,
     join,
@@ -25,7 +27,7 @@ from autograder.suites.mapreduce.scenarios.recovery import (
 )
 from autograder.suites.support.marks import needs_crash_points
 from autograder.suites.support.scenarios.scripts import log_step
-from autograder.testkit import Cluster, First, Message, enforces, is_request, points, rules
+from autograder.testkit import Cluster, First, Message, enforces, hardening, is_request, rules
 
 OUTAGE = 7.0  # seconds; a worker may give up only after fifteen
 MANY_INPUTS = 110  # about one message is lost per input
@@ -49,18 +51,38 @@ class SpacedLosses:
         return rules.PASS
 
 
-@points(3)
-@enforces(6)
+@hardening(3)
+@enforces(5, 6)
 async def test_unreliable_network(cluster: Cluster) -> None:
-    """The job completes although a tenth of all messages are lost and the others are delayed."""
+    """The job completes although a tenth of all messages are lost and the others are delayed.
+
+    A worker tries again after a lost message, and a lost assignment does not shorten a later timeout.
+    """
     cluster.network.rule(First(2, is_request))  # random losses alone can spare a worker
     cluster.network.unreliable()
-    job = Job(cluster, texts(cluster, 8), n_reduce=8, lenient=True)
+    job = new_job(cluster, texts(cluster, 8), n_reduce=8, unreliable=True)
     await job.start(2, map=0.5)
     await job.finish_under_random_faults(within=JOB_LIMIT)
+    cluster.network.heal()
+    await sweeps.lose_one_message(cluster)
+    for _ in scenarios(cluster):
+        await _reassign_after_lost_replies(cluster)
 
 
-@points(1)
+async def _reassign_after_lost_replies(cluster: Cluster) -> None:
+    job = await start_small_job(cluster, n_map=1, n_reduce=1)
+    worker = await join(job, ", receives no messages for 3 s, and is killed")
+    with cluster.network.cut([job.coordinator.id], [worker.id]):
+        await asyncio.sleep(3)
+        await cluster.crash(worker)
+    await asyncio.sleep(OVERDUE - 3)
+    for _ in range(2):
+        await join(job, "; its map takes 4 s", map=4)
+    await finish(job)
+    check_no_repeats(job.runs("map"), although="it took only 4 s")
+
+
+@hardening(1)
 @enforces(6)
 async def test_many_losses(cluster: Cluster) -> None:
     """A single worker completes the job although messages are lost frequently."""
@@ -71,14 +93,16 @@ async def test_many_losses(cluster: Cluster) -> None:
         ),
         what="some messages are lost, but never the next three",
     )
-    job = Job(cluster, dict.fromkeys(map(str, range(MANY_INPUTS)), "sea"), n_reduce=1, lenient=True)
+    job = new_job(
+        cluster, dict.fromkeys(map(str, range(MANY_INPUTS)), "sea"), n_reduce=1, unreliable=True
+    )
     cluster.allow(MANY_INPUTS * (LOSSY_PERIOD + PER_TASK))
     await job.start(1)
     [worker] = job.workers
     for nth in range(1, MANY_INPUTS + 1):
         has_begun = await job.wait_for_call(worker, "map", nth, LOSSY_PERIOD + PER_TASK)
         if not (has_begun or job.is_complete()):
-            raise req.PROGRESSES.broken(
+            raise job.progress_requirement().broken(
                 f"after {nth - 1} of {MANY_INPUTS} map calls, {worker.id} began no other call "
                 f"in {PER_TASK:g} s without a lost message",
                 involved=(job.coordinator.id, worker.id),
@@ -87,14 +111,14 @@ async def test_many_losses(cluster: Cluster) -> None:
     await job.finish()
 
 
-@points(1)
+@hardening(1)
 @enforces(2, 5, 6, 7)
 async def test_long_silence(cluster: Cluster) -> None:
     """The job completes although a node is cut off, or the coordinator is paused for 13 s at any point.
 
     A worker that was cut off finishes the job if its replacement is killed.
     """
-    job = Job(cluster, texts(cluster, 4), lenient=True)
+    job = new_job(cluster, texts(cluster, 4), unreliable=True)
     with cluster.network.isolate("coordinator"):
         await job.start(1, map=0.5)
         await asyncio.sleep(OUTAGE)
@@ -106,7 +130,7 @@ async def test_long_silence(cluster: Cluster) -> None:
     await sweeps.isolate_at_messages(cluster)
 
 
-@points(2)
+@hardening(2)
 @enforces(5, 6)
 @enforces(section="What must always hold")
 @needs_crash_points
@@ -119,7 +143,7 @@ async def test_duplicated_messages(cluster: Cluster) -> None:
         lambda message, random: (0.0, random.uniform(0.1, 0.3)),
         what="every message is duplicated 100 to 300 ms later",
     )
-    job = Job(cluster, many_words(cluster, 60, files=4), n_reduce=10, lenient=True)
+    job = new_job(cluster, many_words(cluster, 60, files=4), n_reduce=10, unreliable=True)
     await job.start(3, map=1, reduce=0.1)
     await job.finish(within=JOB_LIMIT)
     twice.remove()
@@ -138,7 +162,7 @@ async def _duplicate_an_old_report(cluster: Cluster) -> None:
         log_step(cluster, f"at {cluster.now:.1f} s, the network duplicates {worker.id}'s MapDone")
         cluster.deliver_at(cluster.engine.now, reports[0])
         other = await join(job)
-        await check_take_over(job, other, lost.begin)
+        await check_take_over(job, other, lost.begin, prompt=True)
         again = job.calls_on(other)[0]
         req.RUNS_ONCE.check(
             again.kind == "map" or again.begin > lost.begin + BEFORE_TIMEOUT,
@@ -149,12 +173,12 @@ async def _duplicate_an_old_report(cluster: Cluster) -> None:
     await finish(job)
 
 
-@points(2)
+@hardening(2)
 @enforces(6)
 async def test_late_replies(cluster: Cluster) -> None:
     """The job completes although most replies are delayed and reordered."""
     cluster.network.rule(rules.delay(0, 0.1))
     cluster.network.long_reordering()
-    job = Job(cluster, texts(cluster), lenient=True)
+    job = new_job(cluster, texts(cluster), unreliable=True)
     await job.start(2, map=0.5)
     await job.finish_under_random_faults(within=JOB_LIMIT)

@@ -7,23 +7,23 @@ from autograder.suites.mapreduce.checks.invariants import check_no_repeats
 from autograder.suites.mapreduce.explanations.data import wrong_name
 from autograder.suites.mapreduce.harness.call_log import first_end, max_concurrency
 from autograder.suites.mapreduce.harness.inputs import many_words, texts
-from autograder.suites.mapreduce.harness.job import Job
-from autograder.suites.mapreduce.harness.workers import HANDOVER
+from autograder.suites.mapreduce.harness.job import new_job
+from autograder.suites.mapreduce.harness.workers import LONG_TASK
 from autograder.testkit import Cluster, enforces, points
 
-_LONG_TASK = HANDOVER + 1  # seconds, so that every idle worker receives a task in the meantime
-_LONG_FIRST_TASKS = {"first_map": _LONG_TASK, "first_reduce": _LONG_TASK}
+# Every idle worker receives a task while a long one is running.
+_LONG_FIRST_TASKS = {"first_map": LONG_TASK, "first_reduce": LONG_TASK}
 
 
 @points(4)
 @enforces(4)
 async def test_maps_run_in_parallel(cluster: Cluster) -> None:
     """Nine workers run nine map tasks in parallel."""
-    job = Job(cluster, texts(cluster, 9), n_reduce=2, lenient=True)
-    await job.start(9, map=_LONG_TASK)
+    job = new_job(cluster, texts(cluster, 9), n_reduce=2)
+    await job.start(9, map=LONG_TASK)
     await job.finish()
     at_once = max_concurrency(job.runs("map"))
-    req.PARALLEL.check(
+    job.progress_requirement(req.PARALLEL).check(
         at_once == 9,
         f"at most {at_once} of 9 workers ran a map task at the same time; expected 9",
     )
@@ -33,11 +33,11 @@ async def test_maps_run_in_parallel(cluster: Cluster) -> None:
 @enforces(4)
 async def test_reduces_run_in_parallel(cluster: Cluster) -> None:
     """Three workers run three reduce tasks in parallel."""
-    job = Job(cluster, many_words(cluster, 120), n_reduce=3, lenient=True)
-    await job.start(3, first_reduce=_LONG_TASK)
+    job = new_job(cluster, many_words(cluster, 120), n_reduce=3)
+    await job.start(3, first_reduce=LONG_TASK)
     await job.finish()
     at_once = max_concurrency(job.runs("reduce"))
-    req.PARALLEL.check(
+    job.progress_requirement(req.PARALLEL).check(
         at_once == 3,
         f"at most {at_once} of 3 workers were in the app's reduce at the same time; expected 3",
     )
@@ -47,9 +47,11 @@ async def test_reduces_run_in_parallel(cluster: Cluster) -> None:
 @enforces(5)
 async def test_each_task_runs_once(cluster: Cluster) -> None:
     """No task runs twice if nothing fails and no task takes ten seconds, however long the job takes."""
-    job = Job(cluster, texts(cluster, 4), lenient=True)
+    job = new_job(cluster, texts(cluster, 4))
     # The worker of map 0 is idle when the last map finishes, and another worker receives reduce 0.
-    await job.start(3, **{"map": 5, "map book-0.txt": 9, "map book-3.txt": 6.5, "reduce": 0.1})
+    await job.start(
+        3, **{"map": 5, "map book-0.txt": LONG_TASK, "map book-3.txt": 6.5, "reduce": 0.1}
+    )
     await job.finish()
     check_no_repeats(job.runs(), although="nothing failed and no task took ten seconds")
     calls = len(job.runs("map"))
@@ -59,12 +61,12 @@ async def test_each_task_runs_once(cluster: Cluster) -> None:
     )
 
 
-@points(3)
+@points(4)
 @enforces(4)
 @enforces(section="What must always hold")
 async def test_reduces_wait_for_all_maps(cluster: Cluster) -> None:
     """No reduce task starts until all map tasks have completed, even if one of them completes twice."""
-    job = Job(cluster, texts(cluster, 4), lenient=True)
+    job = new_job(cluster, texts(cluster, 4))
     await job.start_overlapping("map")
     await job.finish()
     last = max((first_end(job.runs("map"), name), name) for name in job.files)
@@ -87,12 +89,12 @@ async def test_reduces_wait_for_all_maps(cluster: Cluster) -> None:
 @enforces(4)
 async def test_late_worker_gets_work(cluster: Cluster) -> None:
     """A worker that joins during a phase receives one of that phase's remaining tasks."""
-    job = Job(cluster, many_words(cluster, 60, files=4), n_reduce=4, lenient=True)
+    job = new_job(cluster, many_words(cluster, 60, files=4), n_reduce=4)
     await job.start(1, **_LONG_FIRST_TASKS)
     for kind in ("map", "reduce"):
         await job.begun(kind)
         worker = await job.add_worker(**_LONG_FIRST_TASKS)
-        run = await job.begun_on(worker)
+        run = await job.begun_on(worker, req.PARALLEL)
         req.PARALLEL.check(
             run.kind == kind,
             f"{worker.id} joined during the {kind} phase, and first ran {run.task}; expected a {kind} task",

@@ -11,11 +11,14 @@ from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.checks.invariants import check_no_repeats
 from autograder.suites.mapreduce.harness.faults import RENAMING
 from autograder.suites.mapreduce.harness.inputs import many_words, texts
-from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.job import END_LIMIT, Job, new_job
 from autograder.suites.mapreduce.harness.workers import (
     BEFORE_TIMEOUT,
     GIVE_UP_LIMIT,
+    HANDOVER,
+    LONG_TASK,
     REASSIGN_LIMIT,
+    TAKEOVER_LIMIT,
     TASK_TIMEOUT,
 )
 from autograder.suites.mapreduce.scenarios import sweeps
@@ -26,17 +29,21 @@ from autograder.suites.mapreduce.scenarios.recovery import (
     finish,
     join,
     kill,
+    kill_newcomer,
+    recover,
     scenarios,
+    start_job,
     start_small_job,
 )
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testkit import GO, Cluster, First, Member, Message, enforces, points
+from autograder.testkit import GO, Cluster, First, Member, Message, enforces, hardening, points
 
 SLOW_MAP = 127.0  # seconds
+SLOW_REDUCE = END_LIMIT + 5  # seconds, so that a coordinator cannot wait for another attempt
 BRIEF_OUTAGE = 5.0  # seconds; a worker may give up only after fifteen
 
 
-@points(1)
+@hardening(1)
 @enforces(5, 7)
 @needs_crash_points
 async def test_tasks_that_take_longer(cluster: Cluster) -> None:
@@ -46,6 +53,20 @@ async def test_tasks_that_take_longer(cluster: Cluster) -> None:
     """
     await _reassign_until_first_report(cluster)
     await _lose_report_after_long_task(cluster)
+    for _ in scenarios(cluster):
+        await _accept_a_late_reduce(cluster)
+
+
+async def _accept_a_late_reduce(cluster: Cluster) -> None:
+    """Let the last report come from a slow worker, after its replacement has been killed."""
+    job = await start_job(cluster, {"book": "whale"}, n_reduce=1)
+    job.has_long_tasks = True
+    await join(job, f"; its reduce takes {SLOW_REDUCE:g} s", reduce=SLOW_REDUCE)
+    await job.begun("reduce")
+    await asyncio.sleep(SLOW_REDUCE - HANDOVER)
+    await kill_newcomer(job)
+    await recover(job)
+    await job.wait_for_all_exits()
 
 
 async def _reassign_until_first_report(cluster: Cluster) -> None:
@@ -54,7 +75,8 @@ async def _reassign_until_first_report(cluster: Cluster) -> None:
     One worker stays idle throughout, and must not give up. It is cut off whenever the task is about to
     time out, so that the task goes to the new worker.
     """
-    job = Job(cluster, texts(cluster, 1), n_reduce=1, lenient=True)
+    job = new_job(cluster, texts(cluster, 1), n_reduce=1, unreliable=True)
+    job.has_long_tasks = True
     await job.start(2, map=SLOW_MAP)
     await job.begun("map")
     idle = job.idle()
@@ -79,7 +101,8 @@ async def _lose_report_after_long_task(cluster: Cluster) -> None:
     The worker has then had no reply for longer than it may wait for its coordinator. It must not give
     up, because for most of that time it sent no request either.
     """
-    job = Job(cluster, texts(cluster, 1), n_reduce=1, folder="unheard", lenient=True)
+    job = new_job(cluster, texts(cluster, 1), n_reduce=1, folder="unheard", unreliable=True)
+    job.has_long_tasks = True
     await job.start(0)
     request_numbers = count(1)
 
@@ -89,10 +112,16 @@ async def _lose_report_after_long_task(cluster: Cluster) -> None:
 
     report = First(1, is_second_request)
     cluster.network.rule(report, what="the second request is lost")
-    await job.add_worker(map=GIVE_UP_LIMIT)
+    worker = await job.add_worker(map=GIVE_UP_LIMIT)
     if await job.poll_until(report.reached.is_set, within=SLOW_MAP):
         with cluster.network.isolate(job.coordinator.id):
             await asyncio.sleep(BRIEF_OUTAGE)
+        req.KEEPS_TRYING.check(
+            worker.running or not job.coordinator.running,
+            f"{worker.id} left the unfinished job within {BRIEF_OUTAGE:g} s of a lost request; "
+            "expected it to keep trying for 15 s",
+            involved=(worker.id, job.coordinator.id),
+        )
     await job.finish(within=SLOW_MAP)
 
 
@@ -110,30 +139,38 @@ def _check_is_offered_work(job: Job, idle: Member) -> None:
     ]
     is_unfinished = all(each.end == math.inf for each in job.runs())
     if idle.running and is_unfinished and received and received[-1] > call.begin:
-        raise req.REASSIGNS.broken(
+        raise req.REASSIGNS_PROMPTLY.broken(
             f"{idle.id} was idle from {received[-1]:.1f} s to {now:.1f} s, "
             f"although {call.task} had been overdue since {call.begin + TASK_TIMEOUT:.1f} s",
             involved=(job.coordinator.id, idle.id),
         )
 
 
-@points(3)
+@points(6)
 @enforces(5)
 @needs_crash_points
 async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
-    """An idle worker takes over the task of a crashed worker within fifteen seconds, every time.
-
-    The assignment of another task in the meantime does not postpone that.
-    """
-    job = Job(cluster, texts(cluster, 2), lenient=True)
+    """An idle worker takes over the task of a crashed worker within 25 seconds, every time."""
+    job = new_job(cluster, texts(cluster, 2))
     await job.start(3, map=0.5, reduce=0.1)
     for kind in ("map", "reduce"):
         lost = await job.begun(kind)
         await cluster.crash(job.worker(lost.node))
-        await job.begun_again(lost, within=REASSIGN_LIMIT)
+        await job.begun_again(lost, within=TAKEOVER_LIMIT + MARGIN)
     await job.finish()
     for _ in scenarios(cluster):
-        await _lose_two_tasks_repeatedly(cluster)
+        await _lose_tasks_repeatedly(cluster, n_map=1, prompt=False)
+
+
+@hardening(1)
+@enforces(5)
+@needs_crash_points
+async def test_prompt_takeover(cluster: Cluster) -> None:
+    """An idle worker takes over the task of a crashed worker within fifteen seconds, every time.
+
+    The loss or the assignment of another task in the meantime does not postpone that.
+    """
+    await _lose_tasks_repeatedly(cluster, n_map=2, prompt=True)
     for _ in scenarios(cluster):
         await _assign_another_task_meanwhile(cluster)
 
@@ -148,14 +185,14 @@ async def _assign_another_task_meanwhile(cluster: Cluster) -> None:
     busy = await join(job, map=SLOW_MAP)
     await job.begun_on(busy)
     idle = await join(job, map=SLOW_MAP)
-    await check_take_over(job, idle, lost_at)
+    await check_take_over(job, idle, lost_at, prompt=True)
     await kill(job, busy, idle)
     await asyncio.sleep(OVERDUE)
     await finish(job)
 
 
-async def _lose_two_tasks_repeatedly(cluster: Cluster) -> None:
-    job = await start_small_job(cluster, n_map=2, n_reduce=1)
+async def _lose_tasks_repeatedly(cluster: Cluster, n_map: int, prompt: bool) -> None:
+    job = await start_small_job(cluster, n_map, n_reduce=1)
     workers = [await join(job, map=SLOW_MAP) for _ in job.inputs]
     await job.begun("map", len(workers))
     for _ in range(2):
@@ -164,7 +201,7 @@ async def _lose_two_tasks_repeatedly(cluster: Cluster) -> None:
         await asyncio.sleep(BEFORE_TIMEOUT)
         workers = [await join(job, map=SLOW_MAP) for _ in job.inputs]
         for worker in workers:
-            await check_take_over(job, worker, lost_at)
+            await check_take_over(job, worker, lost_at, prompt=prompt)
     await kill(job, *workers)
     await asyncio.sleep(OVERDUE)
     await finish(job)
@@ -174,11 +211,10 @@ async def _lose_two_tasks_repeatedly(cluster: Cluster) -> None:
 @enforces(5, 7)
 async def test_task_is_kept_for_ten_seconds(cluster: Cluster) -> None:
     """A task stays with its worker for ten seconds, and idle workers wait."""
-    job = Job(cluster, {"book": "whale"}, n_reduce=1, lenient=True)
-    await asyncio.sleep(cluster.random.uniform(0.7, 0.95))
-    await job.start(2, map=9.5, reduce=9.5)
+    job = new_job(cluster, {"book": "whale"}, n_reduce=1)
+    await job.start(2, map=LONG_TASK, reduce=LONG_TASK)
     await job.begun("reduce")
-    await asyncio.sleep(8)
+    await asyncio.sleep(LONG_TASK - 1)
     exited = [member.id for member in (job.coordinator, *job.workers) if not member.running]
     req.STAYS.check(
         not exited,
@@ -187,63 +223,46 @@ async def test_task_is_kept_for_ten_seconds(cluster: Cluster) -> None:
         involved=exited,
     )
     await job.finish()
-    check_no_repeats(job.runs(), although="it took only 9.5 s")
+    check_no_repeats(job.runs(), although=f"it took only {LONG_TASK:g} s")
 
 
-@points(1)
+@points(3)
 @enforces(5)
 async def test_second_worker_has_ten_seconds_too(cluster: Cluster) -> None:
-    """A reassigned task stays with its new worker for ten seconds.
-
-    This holds even if two workers ask at once, or if several earlier assignments were lost.
-    """
-    job = Job(cluster, texts(cluster, 1), lenient=True)
-    await job.start(1, map=9.5)
+    """A reassigned task stays with its new worker for ten seconds, even if two workers ask at once."""
+    job = new_job(cluster, texts(cluster, 1))
+    await job.start(1, map=LONG_TASK)
     await job.kill_before_reply(job.workers[0])
     await asyncio.sleep(10.5)
     async with cluster.one_step(job.coordinator):
         for _ in range(2):
-            await job.add_worker(map=9.5)
+            await job.add_worker(map=LONG_TASK)
         await asyncio.sleep(0.002)  # until both requests have arrived
     await job.finish()
-    check_no_repeats(job.runs("map"), although="it took only 9.5 s")
-    for _ in scenarios(cluster):
-        await _reassign_after_lost_replies(cluster)
+    check_no_repeats(job.runs("map"), although=f"it took only {LONG_TASK:g} s")
 
 
-async def _reassign_after_lost_replies(cluster: Cluster) -> None:
-    job = await start_small_job(cluster, n_map=1, n_reduce=1)
-    worker = await join(job, ", receives no messages for 3 s, and is killed")
-    with cluster.network.cut([job.coordinator.id], [worker.id]):
-        await asyncio.sleep(3)
-        await cluster.crash(worker)
-    await asyncio.sleep(OVERDUE - 3)
-    for _ in range(2):
-        await join(job, "; its map takes 4 s", map=4)
-    await finish(job)
-    check_no_repeats(job.runs("map"), although="it took only 4 s")
-
-
-@points(3)
+@points(5)
 @enforces(5)
 @enforces(section="What must always hold")
 @needs_crash_points
 async def test_slow_worker_finishes_late(cluster: Cluster) -> None:
     """The output is correct even if a worker finishes a map task long after it was reassigned."""
-    job = Job(cluster, texts(cluster, 3), lenient=True)
-    await job.start(1, third_map=REASSIGN_LIMIT + 1)
+    job = new_job(cluster, texts(cluster, 3))
+    await job.start(1, third_map=TAKEOVER_LIMIT + 2 * MARGIN)
     slow = await job.begun("map", 3)
-    await job.add_replacement(reduce=0.6)
-    await job.begun_again(slow, within=REASSIGN_LIMIT)
+    await asyncio.sleep(TAKEOVER_LIMIT - HANDOVER)
+    await job.add_worker(reduce=0.6)  # so that the late report arrives during the reduce phase
+    await job.begun_again(slow, within=HANDOVER + MARGIN)
     await job.finish()
 
 
-@points(2)
+@points(3)
 @enforces(2, 5, 7)
 @needs_crash_points
 async def test_paused_worker(cluster: Cluster) -> None:
     """A worker that was paused at any point does no harm when it resumes, even after the job's end."""
-    job = Job(cluster, texts(cluster, 2), lenient=True)
+    job = new_job(cluster, texts(cluster, 2))
     await job.start(1, map=0.5)
     await job.begun("map", 2)
     await cluster.pause(job.workers[0])
@@ -252,19 +271,20 @@ async def test_paused_worker(cluster: Cluster) -> None:
     await cluster.crash(other)
     await asyncio.sleep(max(0, 21 - cluster.now))
     await cluster.resume(job.workers[0])
+    await job.add_replacement()  # the paused worker may have given up, or count as failed
     await job.finish()
     await sweeps.pause_worker(cluster)
 
 
-@points(3)
-@enforces(3)
+@points(4)
+@enforces(2, 3)
 @needs_crash_points
 async def test_output_is_never_torn(cluster: Cluster) -> None:
     """A file is complete from the moment it exists, even if two workers write it.
 
     No worker disturbs the unfinished files of another, which may be paused at any file operation.
     """
-    job = Job(cluster, texts(cluster, 2), n_reduce=2, lenient=True)
+    job = new_job(cluster, texts(cluster, 2), n_reduce=2)
     job.watch.include_intermediates(2)
     async with job.watched():
         await job.start(1, reduce=0.1)
@@ -283,9 +303,7 @@ async def test_output_is_never_torn(cluster: Cluster) -> None:
 async def _finish_during_task_with_similar_name(cluster: Cluster) -> None:
     """Let reduce task 1 finish during one of the tasks 10 to 19, whose file names begin like its own."""
     # There are enough keys that tasks 0 and 1 have some, without which their workers would not sleep.
-    job = Job(
-        cluster, many_words(cluster, 200, files=1), n_reduce=20, folder="prefixes", lenient=True
-    )
+    job = new_job(cluster, many_words(cluster, 200, files=1), n_reduce=20, folder="prefixes")
     await job.start(1, first_reduce=4)
     await job.begun("reduce")
     await job.add_worker(first_reduce=3.25)

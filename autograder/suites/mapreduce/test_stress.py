@@ -6,20 +6,20 @@ import asyncio
 
 from autograder.suites.mapreduce.harness.faults import RandomCrashes
 from autograder.suites.mapreduce.harness.inputs import few_words
-from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.job import new_job
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testkit import Cluster, enforces, points, rules
+from autograder.testkit import Cluster, enforces, hardening, points, rules
 
 MAX_EXTRA_DELAY = 10.0  # seconds, added to about a third of the calls
 EXIT_GRACE = 120.0  # seconds; an exit that is merely late costs points only in `test_end.py`
 
 
-@points(4)
+@points(6)
 @enforces(5, 7)
 @needs_crash_points
 async def test_workers_crash(cluster: Cluster) -> None:
     """The job completes and all nodes exit, although workers are slow and are killed at random."""
-    job = Job(cluster, few_words(cluster), lenient=True)
+    job = new_job(cluster, few_words(cluster))
     await job.start(3, wild=MAX_EXTRA_DELAY, map=0.5)
     lost = await job.begun("map")
     await cluster.crash(job.worker(lost.node))  # random crashes alone can spare every task
@@ -29,7 +29,7 @@ async def test_workers_crash(cluster: Cluster) -> None:
     await job.wait_for_all_exits(busy=2 * MAX_EXTRA_DELAY)
 
 
-@points(3)
+@hardening(3)
 @enforces(3, 5, 6)
 @needs_crash_points
 async def test_everything_at_once(cluster: Cluster) -> None:
@@ -38,7 +38,7 @@ async def test_everything_at_once(cluster: Cluster) -> None:
     cluster.on_file(crashes)
     cluster.network.unreliable()
     cluster.network.rule(rules.duplicate(0.2, within=3))
-    job = Job(cluster, few_words(cluster), lenient=True)
+    job = new_job(cluster, few_words(cluster), unreliable=True)
     async with job.watched():
         await job.start(2, wild=2)
         for _ in range(5):

@@ -35,7 +35,11 @@ GUARANTEES = {
         "delay": shown("test_everything_at_once"),
         "partition": no(UNTESTED),
         "pause": shown("test_output_is_never_torn", "test_everything_at_once"),
-        "client": shown("test_killed_while_writing", "test_killed_while_writing_late"),
+        "client": shown(
+            "test_files_appear_atomically",
+            "test_killed_while_writing",
+            "test_killed_while_writing_late",
+        ),
         **none(COORDINATOR, "server"),
         **none("a power failure can undo a rename that was not synced", "power", "disk"),
         "clock": no(NO_CALENDAR),

@@ -26,7 +26,7 @@ RIDE, PUSH = "mapreduce_reports_ride_along", "mapreduce_pushes_tasks"
 def run(folder: Path, edit: Edit, test: str, design: str = "") -> Outcome:
     mutant = Mutant("mapreduce", "edited", Recipe("", [test], [edit], design=design))
     root = apply(mutant, SOLUTIONS, folder / "root")
-    return run_on(root, suite_of("mapreduce")[f"test_{test}"], host="inline")
+    return run_on(root, suite_of("mapreduce", optional=True)[f"test_{test}"], host="inline")
 
 
 @pytest.mark.slow_variations
@@ -89,13 +89,6 @@ def test_the_provided_messages_identify_the_program(
         (RIDE, Edit(WORKER, '== "exit"', 'in ("exit", "wait")'), "nobody_exits_early", 7, False),
         (RIDE, Edit(COORDINATOR, '"wait"', '"exit"'), "nobody_exits_early", 7, False),
         (PUSH, Edit(COORDINATOR, "+ 10]", "+ 999]"), "workers_share_nothing", 5, False),
-        (
-            PUSH,
-            Edit(COORDINATOR, "self.done] or", "self.given] or"),
-            "nobody_exits_early",
-            4,
-            False,
-        ),
         (PUSH, Edit(WORKER, "< 116", "< 6"), "long_silence", 7, True),
     ],
 )
@@ -229,15 +222,22 @@ def test_an_ignored_report_is_described_as_late(tmp_path: Path) -> None:
     assert "no longer running" not in seen
 
 
-def test_a_report_without_its_file_cites_the_invariant(tmp_path: Path) -> None:
+def test_an_exception_is_explained_but_cites_no_rule(tmp_path: Path) -> None:
     commit = 'self._commit(f"mr-{task.number}-{y}"'
     outcome = run(tmp_path, Edit(WORKER, commit, f"if part: {commit}"), "empty_inputs")
-    assert outcome.failure.rule.key == "Completed tasks have their files"
-    assert not outcome.is_unsafe
+    assert "but there was no file mr-0-0" in outcome.seen
+    assert (outcome.failure.rule, outcome.is_unsafe) == (None, False)
+
+
+def test_an_early_reduce_is_explained_in_any_design(tmp_path: Path) -> None:
+    edit = Edit(COORDINATOR, "self.done] or", "self.given] or")
+    outcome = run(tmp_path, edit, "nobody_exits_early", PUSH)
+    assert outcome.seen.startswith("a reduce task began")
+    assert outcome.failure.files == ()
 
 
 def test_a_restarted_worker_is_not_blamed_for_its_interrupted_task(tmp_path: Path) -> None:
     edit = Edit(COORDINATOR, "_now() >= self.assigned_at + TASK_TIMEOUT", "False")
     failure = run(tmp_path, edit, "restarted_worker").failure
-    assert (failure.rule.number, failure.clause) == (5, "Idle workers")
+    assert failure.rule.number == 5
     assert not failure.at_fault.startswith("w")

@@ -18,7 +18,6 @@ from tests.helpers import run_on
 from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
 from tests.suites.mapreduce.test_explanations import COORDINATOR, WORKER, run
 
-MAP_CALL = "self._app.map(task.file, contents)"
 MAP_DONE = "self._maps.complete(request.number)"
 
 
@@ -32,9 +31,9 @@ def library(tmp_path, monkeypatch) -> SimpleNamespace:
     return SimpleNamespace(**app | program)
 
 
-@pytest.mark.parametrize("generate", [generated.repeated, generated.lookalikes])
+@pytest.mark.parametrize("generate", [generated.plain(4, 40), generated.lookalikes])
 def test_the_model_agrees_with_the_sequential_program(generate, library, tmp_path) -> None:
-    inputs, app = generate(Random(0)), Traced(sort=False, named=True)
+    inputs, app = generate(Random(0)), Traced()
     for name, pairs in inputs:
         (tmp_path / name).write_text(json.dumps(pairs), encoding="utf-8")
     emitted = [list(app.map(name, json.dumps(pairs))) for name, pairs in inputs]
@@ -50,6 +49,7 @@ def test_the_provided_functions_accept_the_string_that_a_worker_receives(library
     (tmp_path / "mr-out-0").write_text("book\twhale\n", newline="\n")
     assert library.read_input(str(tmp_path / "book")) == "whale"
     assert library.sequential(app, ["book"], str(tmp_path)) == "book\twhale\n"
+    (tmp_path / "mr-out-0.tmp").write_text("bo")
     assert library.merged(str(tmp_path)) == "book\twhale\n"
     with pytest.raises(TypeError, match="the string 'book'; expected a list"):
         library.sequential(app, "book", str(tmp_path))
@@ -144,7 +144,7 @@ def test_a_patient_worker_passes_the_test_of_long_tasks(edits, tmp_path) -> None
 def check_passes(edits: list[Edit], test: str, tmp_path: Path) -> None:
     mutant = Mutant("mapreduce", "edited", Recipe("", [test], edits))
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
-    outcome = run_on(root, suite_of("mapreduce")[f"test_{test}"], host="inline")
+    outcome = run_on(root, suite_of("mapreduce", optional=True)[f"test_{test}"], host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
@@ -152,7 +152,7 @@ def check_passes(edits: list[Edit], test: str, tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("edit", "test"),
     [
-        (Edit(WORKER, MAP_CALL, f"sorted({MAP_CALL})"), "values_stand_in_the_order_of_the_inputs"),
+        (Edit(WORKER, "in sorted(groups)", "in groups"), "repeated_keys"),
         (Edit(COORDINATOR, "sleep(0.1)", "sleep(1000)"), "everything_at_once"),
     ],
 )

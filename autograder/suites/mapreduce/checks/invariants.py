@@ -3,35 +3,32 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 
 from autograder.cluster.runner.audits import audit
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.checks.output import is_task_file
 from autograder.suites.mapreduce.harness.call_log import Call
 from autograder.suites.mapreduce.harness.faults import WRITING
-from autograder.suites.mapreduce.harness.observations import (
-    FileChange,
-    Observations,
-    exit_time,
-    file_changes,
-)
-from autograder.suites.mapreduce.harness.protocol import REPORTS
+from autograder.suites.mapreduce.harness.observations import FileChange, file_changes
 from autograder.suites.mapreduce.harness.workers import Workers
-from autograder.testkit import Event, Member, Requirement, Violation
+from autograder.testkit import Cluster, Event, Requirement, Violation
 
 _REMOVING = ("os.remove", "os.rename")
 # Times in seconds.
 _PROMPT_REPLY = 0.005  # a slower reply may have missed its worker's timeout
 _GIVE_UP_MARGIN = 1.0  # for a worker that counts attempts instead of seconds
-_EXIT_LIMIT = 5.0  # for a worker that has been notified
 
 
 class Invariants:
     """A trace watcher for one job, which records suspicious events for its checks."""
 
-    def __init__(self, job: Workers, is_complete: Callable[[], bool]) -> None:
+    def __init__(
+        self, job: Workers, n_map: int, n_reduce: int, is_complete: Callable[[], bool]
+    ) -> None:
         self._job, self._is_complete = job, is_complete
+        self._n_map, self._n_reduce = n_map, n_reduce
         self._opened: list[tuple[FileChange, int]] = []  # under final names, with their sizes then
         self._removed: list[FileChange] = []  # before the job was complete
         self._lost: list[FileChange] = []  # removed although they were still needed
@@ -47,6 +44,8 @@ class Invariants:
         job, name = self._job, change.path.name
         if os.path.normpath(job.cluster.folder / change.path.parent) != str(job.folder):
             return  # a temporary directory may use the final names
+        if not is_task_file(name, self._n_map, self._n_reduce):
+            return  # a temporary name may be a final one plus random digits
         size = self._size(name)
         if change.operation in WRITING:
             self._opened.append((change, size or 0))
@@ -56,11 +55,16 @@ class Invariants:
         # `reduce` proves the same for the map tasks.
         if name.startswith("mr-out-"):
             if not job.coordinator.running:
-                self._lost.append(change)
+                self._lose(change)
         elif job.runs("reduce") and not self._is_complete():
             self._removed.append(change)
             if self._size(f"mr-out-{name.rpartition('-')[2]}") is None:
-                self._lost.append(change)
+                self._lose(change)
+
+    def _lose(self, change: FileChange) -> None:
+        self._lost.append(change)
+        if self._job.is_audited and self._job.has_faults():
+            audit_at_once(self._job.cluster, _blame(change, req.FILES_REMAIN, _removal(change)))
 
     def _size(self, name: str) -> int | None:
         with suppress(OSError):
@@ -85,17 +89,31 @@ class Invariants:
 
     def check_nobody_left(self) -> None:
         """Raise `AssertionError` if a node left the unfinished job, unless it was allowed to give up."""
+        for event, requirement, sentence in self._early_exits():
+            involved = event.node, self._job.coordinator.id
+            raise requirement.broken(sentence, involved=involved, moment=event.now)
+
+    def broken_by_exits(self) -> Requirement | None:
+        """Return the requirement that `check_nobody_left` would cite, if it would fail."""
+        return next((requirement for _, requirement, _ in self._early_exits()), None)
+
+    def _early_exits(self) -> Iterator[tuple[Event, Requirement, str]]:
+        job = self._job
+        paused = {event.node for event in job.cluster.trace.events if event.kind == "pause"}
         for event in self._exits:
             sentence = (
                 f"{event.node} exited at {event.now / 1e6:.1f} s, before the job was complete"
             )
-            if event.node != self._job.coordinator.id:
-                silence = (event.now - self._last_contact(event.node)) / 1e6
-                if silence >= req.EARLIEST_GIVE_UP - _GIVE_UP_MARGIN:
-                    continue
+            if event.node == job.coordinator.id:
+                yield event, req.STAYS, sentence
+                continue
+            silence = (event.now - self._last_contact(event.node)) / 1e6
+            # A call that was open during a pause may time out when the worker resumes.
+            if event.node in paused or silence >= req.EARLIEST_GIVE_UP - _GIVE_UP_MARGIN:
+                continue
+            if job.is_unreliable:
                 sentence += f", after at most {silence:.1f} s without a reply"
-            involved = event.node, self._job.coordinator.id
-            raise req.STAYS.broken(sentence, involved=involved, moment=event.now)
+            yield event, req.KEEPS_TRYING if job.is_unreliable else req.STAYS, sentence
 
     def _last_contact(self, worker: str) -> int:
         """Return when a worker last got a prompt reply, or else when it started, in microseconds."""
@@ -112,32 +130,13 @@ class Invariants:
         return last
 
 
-def check_exit_is_obeyed(run: Observations, worker: Member) -> None:
-    """Raise `AssertionError` if a worker kept running although all its requests got `Exit`.
-
-    A coordinator need not notify its workers, and students may give a message another meaning. `Exit`
-    therefore counts as a notification only if it replaced `Wait` once the output was complete.
-    """
-    listing = run.snapshots.listings.get((run.coordinator, "exit"), set())
-    is_final = all(f"mr-out-{y}" in listing for y in range(run.n_reduce))
-    steps = [step for step in run.steps if step.worker == worker.id]
-    exits = {step.message.in_reply_to: step.now for step in steps if step.delivers("exit")}
-    if not (exits and is_final and any(step.sends("wait") for step in run.steps)):
-        return
-    first = min(exits.values())
-    requests = (
-        s for s in steps if s.sends("get_task", *REPORTS) and 0 <= s.now - first < _EXIT_LIMIT
-    )
-    if all(request.message.msg_id in exits for request in requests):
-        delay = min(exit_time(worker), run.job.cluster.now) - first
-        req.OBEYS_EXIT.check(
-            delay <= _EXIT_LIMIT,
-            f"{worker.id} received Exit at {first:.3f} s, and kept running for {delay:.1f} s",
-            at_fault=worker.id,
-            files=req.WORKER_FILES,
-            moment=round(first * 1e6),
-            rejected=[step.event for step in steps if step.delivers("exit")][:1],
-        )
+def audit_at_once(cluster: Cluster, violation: Violation) -> None:
+    """Audit from a trace watcher, before an exception that the mistake provokes can end the run."""
+    try:
+        with audit(cluster):
+            raise violation
+    except Violation:
+        cluster.engine.fail(violation)
 
 
 def _removal(change: FileChange) -> str:

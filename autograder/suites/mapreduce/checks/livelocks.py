@@ -17,7 +17,7 @@ from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.harness.faults import RENAMING
 from autograder.suites.mapreduce.harness.observations import Observations, file_changes
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, fields_of, read_step
-from autograder.suites.mapreduce.harness.workers import Workers
+from autograder.suites.mapreduce.harness.workers import TAKEOVER_LIMIT, Workers
 from autograder.testkit import Event, Member, Message, Violation
 
 _REPEATS = 20  # that make a livelock
@@ -26,7 +26,7 @@ _BURST_TIME = 0.05  # for that many polls by a worker that does not sleep
 _SLOWNESS = 0.1  # per step, for a worker that polls without sleeping
 _REACTION = 1.0  # for a coordinator to notice that the job is complete
 _RETRY_TIME = 60.0  # for a worker to stop waiting for a lost message
-_STALL = 22.0  # rule 5 allows 15, but a timeout that is merely long should fail only a few tests
+_STALL = TAKEOVER_LIMIT + 1
 
 
 class LivelockWatcher:
@@ -122,7 +122,7 @@ class LivelockWatcher:
                 f"{worker.id} received only Wait from {since:.1f} s to {now:.1f} s, "
                 "although the job was incomplete and no task was running"
             )
-            self._fail(req.PROGRESSES.broken(sentence, involved=(job.coordinator.id,)))
+            self._fail(job.progress_requirement().broken(sentence, involved=(job.coordinator.id,)))
 
     def _fail(self, violation: Violation) -> None:
         if (run := self._observations()).steps and not run.invalid_assignments():

@@ -16,7 +16,6 @@ from autograder.testkit import Requirement
 
 _UNESCAPED = {r"\\": "\\", r"\t": "\t", r"\n": "\n", r"\r": "\r"}
 MAX_FILE_BYTES = 1 << 26
-_SEPARATOR = "|"  # joins a key's values in `apps/pairs.py`
 _MAX_QUOTED_CHARS = 60  # of a key or value in a failure message
 
 
@@ -101,7 +100,7 @@ def check_outputs_exist(folder: Path, n_reduce: int, broken: Requirement = req.P
 def invalid_names(folder: Path, n_map: int, n_reduce: int) -> list[str]:
     """Return the names that begin with `mr-` but belong to no task."""
     names = sorted(path.name for path in folder.glob("mr-*"))
-    return [name for name in names if not _is_valid_name(name, n_map, n_reduce)]
+    return [name for name in names if not is_task_file(name, n_map, n_reduce)]
 
 
 def missing_outputs(folder: Path, n_reduce: int) -> list[str]:
@@ -110,7 +109,8 @@ def missing_outputs(folder: Path, n_reduce: int) -> list[str]:
     return [name for name in names if not (folder / name).exists()]
 
 
-def _is_valid_name(name: str, n_map: int, n_reduce: int) -> bool:
+def is_task_file(name: str, n_map: int, n_reduce: int) -> bool:
+    """Return whether a name is that of an intermediate or output file of a job."""
     parts = re.fullmatch(r"mr-(out|0|[1-9][0-9]*)-(0|[1-9][0-9]*)", name)
     if parts is None:
         return False
@@ -166,17 +166,6 @@ def unescape(text: str) -> str:
     return re.sub(r"\\[\\tnr]", lambda escape: _UNESCAPED[escape[0]], text)
 
 
-def _name_order(values: list[str], expected: list[str]) -> str:
-    """Name the order of misordered values, if exactly one common mistake gives it."""
-    orders = {
-        "sorted by value": sorted(expected),
-        "sorted by descending value": sorted(expected, reverse=True),
-        "in reverse order": expected[::-1],
-    }
-    names = [name for name, order in orders.items() if order == values]
-    return names[0] if len(names) == 1 else "in the wrong order"
-
-
 def check_values(found: Mapping[str, str], expected: Mapping[str, str]) -> None:
     """Raise `WrongOutput` for a missing key, an unexpected key or a wrong value."""
     wrong = [key for key in expected if key in found and found[key] != expected[key]]
@@ -197,13 +186,6 @@ def check_values(found: Mapping[str, str], expected: Mapping[str, str]) -> None:
     if wrong:
         key = wrong[0]
         actual, wanted = _quote_difference(found[key], expected[key])
-        values, in_order = found[key].split(_SEPARATOR), expected[key].split(_SEPARATOR)
-        if sorted(values) == sorted(in_order):
-            raise WrongOutput(
-                f"reduce received the values of the key {_quote(key)} {_name_order(values, in_order)}: "
-                f"{actual}; expected {wanted}",
-                req.ORDERED_VALUES,
-            )
         raise WrongOutput(
             f"the value of the key {_quote(key)} is {actual}; expected {wanted}"
             f"{_count_others(wrong, 'wrong')}",

@@ -1,4 +1,4 @@
-"""The search for the mistake behind a failed job. It never turns a pass into a failure.
+"""The search for the mistake behind a failed job. It changes no verdict, rule or kind.
 
 A check sees only a symptom, such as a missing output file, which either program could have caused.
 `causes.py` lists the mistakes that can explain each symptom, and reports the first mistake that the run

@@ -12,7 +12,10 @@ from autograder.cluster.errors import Unfinished
 from autograder.cluster.runner.diagnosis import LOCAL_EXCEPTIONS, exception_name
 from autograder.cluster.runner.ending import FOLDER
 from autograder.cluster.runner.violation import (
+    Facts,
     attach_record,
+    cited_requirement,
+    explained,
     mistake_then_symptom,
     record_of,
     with_rejected,
@@ -22,8 +25,7 @@ from autograder.suites.mapreduce.explanations import data, files, liveness, sche
 from autograder.suites.mapreduce.explanations.mistake import Mistake
 from autograder.suites.mapreduce.harness.observations import Observations
 from autograder.suites.mapreduce.harness.protocol import REPORTS, describe
-from autograder.suites.support.explanations.causes import cites
-from autograder.testkit import Failure, Kind, NodeFault, Requirement, Violation
+from autograder.testkit import NodeFault, Requirement, Violation
 
 _Search = Callable[[Observations], Iterator[Mistake]]
 
@@ -48,9 +50,17 @@ _STALLS = (
     scheduling.abandoned_call,
     data.uneven_partitions,
 )
+_UNFINISHED = (
+    req.PROGRESSES,
+    req.RECOVERS,
+    req.FINISHES_LONG_TASKS,
+    req.TOLERATES_NETWORK,
+    req.WRITES_FILES,
+)
 _CAUSES: dict[Requirement, tuple[_Search, ...]] = {
-    req.PROGRESSES: (*_STALLS, liveness.last_exchange),
+    **dict.fromkeys(_UNFINISHED, (*_STALLS, liveness.last_exchange)),
     req.REASSIGNS: _STALLS,
+    req.REASSIGNS_PROMPTLY: _STALLS,
     req.PARALLEL: _STALLS,
     req.EMPTY_OUTPUTS: _STALLS,
     req.COORDINATOR_EXITS: (
@@ -60,6 +70,8 @@ _CAUSES: dict[Requirement, tuple[_Search, ...]] = {
     ),
     req.WORKER_EXITS: (liveness.repeated_call, liveness.lingering_worker),
     req.STAYS: (*_EXITS, files.unwritten_file),
+    req.KEEPS_TRYING: _EXITS,
+    req.COMPLETE_AT_EXIT: _EXITS,
     req.RUNS_ONCE: (*_FALSE_MESSAGES, liveness.repeated_call, *_REPEATS, liveness.overtaken_report),
     req.MAPS_FIRST: _LOST_DATA,
     req.FILE_NAMES: _LOST_DATA,
@@ -67,24 +79,21 @@ _CAUSES: dict[Requirement, tuple[_Search, ...]] = {
     req.RIGHT_VALUES: (*_BAD_DATA, files.unwritten_file, *_MAP_SIDE, data.wrong_reduce),
     req.MAP_ARGUMENTS: (scheduling.invalid_task,),
     req.MAPS_EVERY_INPUT: _LOST_DATA,
-    req.ORDERED_VALUES: (scheduling.invalid_task, data.wrong_order),
     req.SORTED_OUTPUT: (),
     req.ONE_OUTPUT_FILE: (scheduling.invalid_task, files.shared_temporary, *_PARTITIONS),
     req.OUTPUT_FORMAT: (files.torn_file, files.shared_temporary, files.rewritten_in_place),
     req.ATOMIC_FILES: (*_BAD_DATA, files.written_in_place),
 }
 # If the coordinator's messages were right, only the workers can have broken these.
-_ON_DATA = req.RIGHT_VALUES, req.ORDERED_VALUES, req.ATOMIC_FILES, req.FILE_NAMES, req.MAP_ARGUMENTS
-_ON_PARTITIONS = req.ONE_PARTITION, req.OWN_PARTITION, req.SPREADS_KEYS
-_IN_REDUCE = req.ORDERED_VALUES, req.SORTED_OUTPUT, req.OUTPUT_FORMAT
-_NO_EXCEPTION = "The program raises no unexpected exception."
+_ON_DATA = req.RIGHT_VALUES, req.ATOMIC_FILES, req.FILE_NAMES, req.MAP_ARGUMENTS
+_IN_REDUCE = req.SORTED_OUTPUT, req.OUTPUT_FORMAT
 _NOT_FOUND = re.compile(r"FileNotFoundError: [^']*'(?:[^']*[/\\])?([^'/\\]+)'")
 # Exceptions that no earlier mistake explains.
 _SELF_EVIDENT = "NotImplementedError", "UsageError", *LOCAL_EXCEPTIONS
 
 
 def find_cause(run: Observations, error: Exception) -> Exception | None:
-    """Return a more precise failure than `error`, if the evidence supports one."""
+    """Return `error` with the mistake behind it and the program to blame, if the run shows them."""
     if isinstance(error, NodeFault):
         return _explain_exception(run, error)
     if record := record_of(error):
@@ -92,20 +101,11 @@ def find_cause(run: Observations, error: Exception) -> Exception | None:
             record, [run.snapshots.last_write(name) for name in record.subjects[:1]]
         )
         attach_record(error, record)
-    symptom = cites(error, *_CAUSES)
-    if isinstance(error, Unfinished):
-        symptom = req.PROGRESSES
-    if symptom is None:
+    symptom = req.PROGRESSES if isinstance(error, Unfinished) else cited_requirement(error)
+    if symptom is None or symptom not in _CAUSES:
         return None
     if mistake := _first(run, _CAUSES[symptom]):
-        requirement = mistake.requirement
-        if symptom.kind is Kind.SAFETY and requirement.kind is not Kind.SAFETY:
-            requirement = dataclasses.replace(
-                requirement, kind=Kind.SAFETY, guarantee=symptom.guarantee
-            )
-        elif symptom is req.EMPTY_OUTPUTS and requirement in (req.WRITES_FILES, req.PROGRESSES):
-            requirement = req.EMPTY_BEFORE_REPORT if requirement is req.WRITES_FILES else symptom
-        return _violation(run, mistake._replace(requirement=requirement), str(error))
+        return _with_mistake(run, error, mistake, str(error))
     if record and run.steps and symptom in (*_ON_DATA, *_IN_REDUCE):
         moment = _microseconds(run.start_of("reduce")) if symptom in _IN_REDUCE else None
         attach_record(error, replace(record, files=req.WORKER_FILES, moment=moment))
@@ -119,18 +119,18 @@ def _explain_exception(run: Observations, fault: NodeFault) -> Exception | None:
     if not name or name in _SELF_EVIDENT or fault.infinite_loop:
         return None
     is_worker = fault.node != run.coordinator
-    record = Failure(Kind.ERROR, expected=_NO_EXCEPTION, involved=(fault.node,), exception=name)
     searches: tuple[_Search, ...] = _BAD_DATA if is_worker else _FALSE_MESSAGES
     if is_worker and (match := _NOT_FOUND.search(summary)):
         run = dataclasses.replace(run, not_found=match[1])
         searches = *searches, files.unwritten_file
     if mistake := _first(run, searches):
-        return _violation(run, mistake._replace(involved=(*mistake.involved, fault.node)), text)
+        mistake = mistake._replace(involved=(*mistake.involved, fault.node))
+        return _with_mistake(run, fault, mistake, text)
     received = run.messages(fault.node, "deliver")
     if run.steps and is_worker:  # another worker may have written the file that this one read
-        record = replace(record, files=req.WORKER_FILES)
+        blame: Facts = {"files": req.WORKER_FILES}
     elif (run.steps and run.has_unique_names) or not received:
-        record = replace(record, at_fault=fault.node)
+        blame = {"at_fault": fault.node}
     else:
         return None
     first, *rest = text.split("\n")
@@ -141,24 +141,23 @@ def _explain_exception(run: Observations, fault: NodeFault) -> Exception | None:
         m for _, m in received if m.type in REPORTS and describe(m) == describe(received[-1][1])
     ]
     notes += [f"That task had been reported before, by {m.src}." for m in copies[-2:-1]]
-    return Violation("\n".join([first, *notes, *rest])).with_record(record)
+    blame["involved"] = (fault.node,)
+    return explained(fault, "\n".join([first, *notes, *rest]), **blame)
 
 
 def _first(run: Observations, searches: Iterable[_Search]) -> Mistake | None:
     return next((mistake for search in searches for mistake in search(run)), None)
 
 
-def _violation(run: Observations, mistake: Mistake, symptom: str) -> Violation:
-    sentence, identity = mistake.sentence, mistake.requirement.identity
+def _with_mistake(run: Observations, error: Exception, mistake: Mistake, symptom: str) -> Violation:
+    sentence = mistake.sentence
     if run.coordinator != "coordinator":  # which is the ID of an earlier job's node
         sentence = sentence.replace("the coordinator", run.coordinator)
-    is_on_data = run.steps and any(identity == each.identity for each in _ON_DATA)
-    blamed: tuple[str, ...] = ()
-    if run.steps and mistake.at_fault == run.coordinator:
-        blamed = req.COORDINATOR_FILES
-    elif is_on_data or (run.steps and mistake.at_fault) or mistake.requirement in _ON_PARTITIONS:
-        blamed = req.WORKER_FILES
-    return mistake.requirement.broken(
+    blamed = mistake.files
+    if run.steps and mistake.at_fault:
+        blamed = req.COORDINATOR_FILES if mistake.at_fault == run.coordinator else req.WORKER_FILES
+    return explained(
+        error,
         mistake_then_symptom(sentence, symptom),
         at_fault=mistake.at_fault,
         files=blamed,

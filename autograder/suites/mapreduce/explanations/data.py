@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
-from itertools import combinations, groupby
+from itertools import combinations
 from pathlib import PurePath
 from typing import Any
 
 from autograder.base.wording import counted
+from autograder.cluster.runner.rejected import Rejectables
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.checks.output import WrongOutput, read_output
 from autograder.suites.mapreduce.explanations.intermediates import read_bytes, read_pairs
@@ -19,7 +20,7 @@ from autograder.suites.mapreduce.harness.faults import WRITING
 from autograder.suites.mapreduce.harness.inputs import group_pairs
 from autograder.suites.mapreduce.harness.observations import Observations
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, Task
-from autograder.testkit import Event, Requirement
+from autograder.testkit import Event
 
 _MAX_SHOWN = 70  # characters
 _FEW_PAIRS = 5  # so few lost pairs can equal an input by chance
@@ -32,11 +33,11 @@ def wrong_map_arguments(run: Observations) -> Iterator[Mistake]:
         content = run.contents.get(name, "")
         text = content if isinstance(content, str) else content.decode(errors="replace")
         if name not in run.inputs:
-            yield Mistake(req.MAP_ARGUMENTS, wrong_name(node, name, run.inputs), now=now)
+            yield _in_data(run, wrong_name(node, name, run.inputs), now=now)
         elif name in run.contents and found != text:
             size = f"{len(str(found))} characters, {_show(found)}"
             flaw = f"{size}; expected {len(text)}, {_show(text)}"
-            yield Mistake(req.MAP_ARGUMENTS, f"map received the wrong contents: {flaw}", now=now)
+            yield _in_data(run, f"map received the wrong contents: {flaw}", now=now)
 
 
 def wrong_name(node: str, name: str, inputs: list[str]) -> str:
@@ -65,7 +66,7 @@ def wrong_intermediates(run: Observations) -> Iterator[Mistake]:
             sentence = f"the intermediate files mr-{x}-* differ from {emitted}: {'; '.join(flaws)}"
             names = Task("map", x).files(run.n_reduce)
             written = [run.snapshots.last_write(name) for name in names]
-            yield Mistake(req.RIGHT_VALUES, sentence, now=run.start_of("map", x), rejected=written)
+            yield _in_data(run, sentence, now=run.start_of("map", x), rejected=written)
 
 
 def wrong_reduce(run: Observations) -> Iterator[Mistake]:
@@ -93,7 +94,7 @@ def wrong_reduce(run: Observations) -> Iterator[Mistake]:
                 else "map emits no such key"
             )
             blamed = node if stored and run.steps else ""  # only if its files and task were right
-            yield Mistake(req.RIGHT_VALUES, f"{stored}{found}; {instead}{omitted}", blamed, now=now)
+            yield _in_data(run, f"{stored}{found}; {instead}{omitted}", blamed, now=now)
     if skipped:
         yield from foreign_key(run)
         key = skipped[0]
@@ -123,18 +124,6 @@ def _omitted_tasks(run: Observations, received: dict[str, Any]) -> str:
     return f". It missed all pairs of {names}, and no others (n_map={len(run.inputs)})"
 
 
-def wrong_order(run: Observations) -> Iterator[Mistake]:
-    """Name the map task behind each value that `reduce` received, if all pairs have one key."""
-    sources = {pair: x for x, pairs in enumerate(run.pairs) for pair in pairs}
-    for _, now, key, values in read_arguments(run.job.workers, run.job.nonce, "reduce"):
-        if {key} == dict(sources.keys()).keys() and isinstance(values, list):
-            texts = [str(value) for value in values]
-            order = [x for x, _ in groupby(sources.get((key, text)) for text in texts)]
-            if texts != sorted(texts):  # which the check itself recognizes
-                sentence = f"reduce received the map tasks' values in the order {_show(order)}"
-                yield Mistake(req.ORDERED_VALUES, sentence, now=now)
-
-
 def uneven_partitions(run: Observations) -> Iterator[Mistake]:
     """Find a completed job in which a reduce task had none of many keys."""
     paths = [] if run.missing() else [run.job.folder / f"mr-out-{y}" for y in range(run.n_reduce)]
@@ -142,7 +131,8 @@ def uneven_partitions(run: Observations) -> Iterator[Mistake]:
         counts = [len([*read_output(path)]) for path in paths]
         if sum(counts) >= _MANY_KEYS and 0 in counts:
             sentence = f"the partitioning gave reduce task {counts.index(0)} no key to work on"
-            yield _at(run, "map", f"{sentence} (keys per task: {counts})", req.SPREADS_KEYS)
+            mistake = _at(run, "map", f"{sentence} (keys per task: {counts})")
+            yield mistake._replace(files=req.WORKER_FILES)
 
 
 def copied_partitions(run: Observations) -> Iterator[Mistake]:
@@ -154,8 +144,8 @@ def copied_partitions(run: Observations) -> Iterator[Mistake]:
             sentence = f"the files mr-{x}-0 to mr-{x}-{len(others)} all have identical contents"
             sentence += f" ({len(first)} bytes)"
             yield Mistake(
-                req.OWN_PARTITION,
                 sentence,
+                files=req.WORKER_FILES,
                 now=run.start_of("map", x),
                 rejected=run.snapshots.last_write(f"mr-{x}-1"),
             )
@@ -187,8 +177,8 @@ def split_key(run: Observations) -> Iterator[Mistake]:
             found.setdefault(
                 rank,
                 Mistake(
-                    req.ONE_PARTITION,
                     sentence,
+                    files=req.WORKER_FILES,
                     now=now,
                     rejected=[run.snapshots.last_write(name) for name in names],
                 ),
@@ -219,8 +209,8 @@ def foreign_key(run: Observations) -> Iterator[Mistake]:
             found.setdefault(
                 ran_both,
                 Mistake(
-                    req.OWN_PARTITION,
                     sentence,
+                    files=req.WORKER_FILES,
                     now=run.start_of(*task),
                     rejected=run.snapshots.last_write(path.name),
                 ),
@@ -229,12 +219,23 @@ def foreign_key(run: Observations) -> Iterator[Mistake]:
         yield found[min(found)]
 
 
-def _at(
-    run: Observations, phase: str, text: str, broken: Requirement = req.RIGHT_VALUES
+def _in_data(
+    run: Observations,
+    sentence: str,
+    at_fault: str = "",
+    *,
+    now: float | None,
+    rejected: Rejectables = None,
 ) -> Mistake:
+    """Return a mistake in the data. If the assignments are known to be right, it is the workers'."""
+    files = req.WORKER_FILES if run.steps else ()
+    return Mistake(sentence, at_fault, now=now, rejected=rejected, files=files)
+
+
+def _at(run: Observations, phase: str, text: str) -> Mistake:
     """Return a mistake of a whole phase, which rejects the first file that the phase wrote."""
     written = _first_write(run) if phase == "map" else run.snapshots.last_write("mr-out-0")
-    return Mistake(broken, text, now=run.start_of(phase), rejected=written)
+    return _in_data(run, text, now=run.start_of(phase), rejected=written)
 
 
 def _first_write(run: Observations) -> Event | None:

@@ -9,12 +9,10 @@ from pathlib import PurePath
 
 from autograder.base.wording import counted
 from autograder.cluster.trace import Reason
-from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.explanations.mistake import Mistake
 from autograder.suites.mapreduce.harness.faults import RENAMING, WRITING
 from autograder.suites.mapreduce.harness.observations import FileChange, Observations
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, REPORTS, Step, Task
-from autograder.testkit import Requirement
 
 
 def deleted_file(run: Observations) -> Iterator[Mistake]:
@@ -29,7 +27,7 @@ def deleted_file(run: Observations) -> Iterator[Mistake]:
         ran_twice = len(readers) > 1 if run.steps else len(set(names)) < len(names)
         is_gone = not os.access(run.job.folder / name, os.F_OK)
         if name in (run.not_found, *run.missing()) or (ran_twice and is_gone):
-            yield _blame(change, req.FILES_REMAIN, f"deleted {name}, which the job still needed")
+            yield _blame(change, f"deleted {name}, which the job still needed")
 
 
 def torn_file(run: Observations) -> Iterator[Mistake]:
@@ -44,7 +42,7 @@ def torn_file(run: Observations) -> Iterator[Mistake]:
             action = f"renamed {own[-1].path.name} before closing it"
         else:
             continue
-        yield _blame(own[-1], req.ATOMIC_FILES, f"{action}, and was killed while writing it")
+        yield _blame(own[-1], f"{action}, and was killed while writing it")
 
 
 def written_in_place(run: Observations) -> Iterator[Mistake]:
@@ -52,7 +50,7 @@ def written_in_place(run: Observations) -> Iterator[Mistake]:
     for change in run.changes:
         if change.operation in WRITING and change.is_final:
             action = f"opened {change.path.name} for writing under its final name"
-            yield _blame(change, req.ATOMIC_FILES, action)
+            yield _blame(change, action)
 
 
 def rewritten_in_place(run: Observations) -> Iterator[Mistake]:
@@ -62,7 +60,7 @@ def rewritten_in_place(run: Observations) -> Iterator[Mistake]:
         is_direct = change.operation in WRITING and change.is_final
         if is_direct and (first := writers.setdefault(change.path, change.node)) != change.node:
             action = f"opened {first}'s file {change.path.name} for writing under its final name"
-            yield _blame(change, req.ATOMIC_FILES, action, first)
+            yield _blame(change, action, first)
 
 
 def shared_temporary(run: Observations) -> Iterator[Mistake]:
@@ -78,7 +76,6 @@ def shared_temporary(run: Observations) -> Iterator[Mistake]:
             if reuses or (deletes and (run.not_found or run.missing())):
                 yield _blame(
                     change,
-                    req.OWN_TEMPORARY,
                     f"{'opened' if reuses else 'deleted'} the temporary file {change.path.name}, "
                     f"which {first.node} had opened at {first.now:.3f} s and not yet renamed",
                     first.node,
@@ -98,7 +95,7 @@ def wrong_report(run: Observations) -> Iterator[Mistake]:
             tasks.append(step.task)
         elif step.sends(*REPORTS) and step.task not in reversed(tasks):
             actual = tasks[-1] if tasks else "no task"
-            yield _false_report(req.REPORTS_OWN_TASK, step, f"but it had received {actual}")
+            yield _false_report(step, f"but it had received {actual}")
 
 
 def early_report(run: Observations) -> Iterator[Mistake]:
@@ -116,7 +113,7 @@ def early_report(run: Observations) -> Iterator[Mistake]:
         if continued or (skipped and can_map and step.task.kind == "map"):
             when = "before it had finished" if continued else "without running"
             flaw = f"{when} the task: {absent[0]} did not exist"
-            yield _false_report(req.FILES_BEFORE_REPORT, step, flaw)
+            yield _false_report(step, flaw)
 
 
 def unwritten_file(run: Observations) -> Iterator[Mistake]:
@@ -130,7 +127,7 @@ def unwritten_file(run: Observations) -> Iterator[Mistake]:
             if name in needed or name in later or keeps_nothing:
                 yield from shared_temporary(run)
                 flaw = f"but there was no file {name} in `folder`. {_work(run, step)}"
-                yield _false_report(req.WRITES_FILES, step, flaw)
+                yield _false_report(step, flaw)
 
 
 def _work(run: Observations, report: Step) -> str:
@@ -158,12 +155,10 @@ def _reports_without_files(run: Observations) -> Iterator[tuple[Step, list[str]]
                 yield step, absent
 
 
-def _false_report(requirement: Requirement, step: Step, flaw: str) -> Mistake:
+def _false_report(step: Step, flaw: str) -> Mistake:
     sentence = f"{step.worker} reported {step.task} complete at {step.now:.3f} s, {flaw}"
-    return Mistake(requirement, sentence, step.worker, now=step.now, rejected=step.event)
+    return Mistake(sentence, step.worker, now=step.now, rejected=step.event)
 
 
-def _blame(change: FileChange, requirement: Requirement, action: str, *others: str) -> Mistake:
-    return Mistake(
-        requirement, change.describe(action), change.node, others, change.now, rejected=change.event
-    )
+def _blame(change: FileChange, action: str, *others: str) -> Mistake:
+    return Mistake(change.describe(action), change.node, others, change.now, rejected=change.event)

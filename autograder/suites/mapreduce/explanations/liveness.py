@@ -22,7 +22,8 @@ def early_worker_exit(run: Observations) -> Iterator[Mistake]:
     """Find a worker that left an unfinished job, without having tried long enough to get a reply."""
     first_calls = {call.task: call.begin for call in reversed(run.calls)}
     unfinished_until = math.inf if run.missing() else max(first_calls.values(), default=0.0)
-    for worker in sorted(run.job.workers, key=exit_time):
+    paused = {event.node for event in run.events if event.kind == "pause"}  # their calls may fail
+    for worker in sorted((w for w in run.job.workers if w.id not in paused), key=exit_time):
         ended = exit_time(worker)
         sent, received = run.messages(worker.id, "send"), run.messages(worker.id, "deliver")
         is_dismissed = run.steps and any(message.type == "exit" for _, message in received)
@@ -41,7 +42,7 @@ def early_worker_exit(run: Observations) -> Iterator[Mistake]:
             sentence += " with an error"
         culprit = worker.id if run.steps or not received else ""
         sentence += f". {_last_exchange(run, worker.id)}"
-        yield Mistake(req.STAYS, sentence, culprit, (worker.id,), ended)
+        yield Mistake(sentence, culprit, (worker.id,), ended)
 
 
 def _last_exchange(run: Observations, worker: str) -> str:
@@ -74,7 +75,6 @@ def lingering_worker(run: Observations) -> Iterator[Mistake]:
         exits = [step for step in run.steps if step.delivers("exit") and step.worker == id]
         notice = f"{id} received Exit at {exits[0].now:.1f} s. " if exits else ""
         yield Mistake(
-            req.WORKER_EXITS,
             notice + _last_exchange(run, id),
             id,
             rejected=[step.event for step in exits[:1]],
@@ -97,7 +97,6 @@ def lingering_coordinator(run: Observations) -> Iterator[Mistake]:
         reports = {step.task: step for step in reversed(run.reports(math.inf))}
         final = max(reports.values(), key=lambda step: step.now, default=None)
         yield Mistake(
-            req.COORDINATOR_EXITS,
             sentence,
             run.coordinator if run.has_unique_names else "",
             rejected=final and final.event,
@@ -121,9 +120,9 @@ def silent_worker(run: Observations) -> Iterator[Mistake]:
         received = run.messages(worker.id, "deliver")
         if replies := [Receipt(m) for _, m in received if m.in_reply_to == last.msg_id]:
             if run.steps:
-                yield Mistake(req.PROGRESSES, sentence, worker.id, rejected=replies[0])
+                yield Mistake(sentence, worker.id, rejected=replies[0])
         elif any(m == last or (m.dest, m.in_reply_to) == (worker.id, last.msg_id) for m in lost):
-            yield Mistake(req.RETRIES, sentence, worker.id, rejected=last)
+            yield Mistake(sentence, worker.id, rejected=last)
 
 
 def slow_polling(run: Observations) -> Iterator[Mistake]:
@@ -139,7 +138,7 @@ def slow_polling(run: Observations) -> Iterator[Mistake]:
             if is_free and worker.id not in disturbed:
                 sentence = f"{worker.id} received {describe(step.message)} at {step.now:.1f} s"
                 sentence += f", and did not ask again for {end - step.now:.1f} s"
-                yield Mistake(req.PARALLEL, sentence, worker.id, now=step.now, rejected=step.event)
+                yield Mistake(sentence, worker.id, now=step.now, rejected=step.event)
 
 
 def repeated_call(run: Observations) -> Iterator[Mistake]:
@@ -148,7 +147,7 @@ def repeated_call(run: Observations) -> Iterator[Mistake]:
         times = (s.now for s in run.steps if s.worker == one.node)
         if one[:3] == other[:3] and not any(one.begin < now <= other.begin for now in times):
             sentence = f"{one.node} ran {one.task} more than once for a single assignment"
-            yield Mistake(req.RUNS_ONCE, sentence, one.node, now=other.begin)
+            yield Mistake(sentence, one.node, now=other.begin)
 
 
 def unreported_task(run: Observations) -> Iterator[Mistake]:
@@ -172,7 +171,6 @@ def unreported_task(run: Observations) -> Iterator[Mistake]:
                 sentence = f"{step.worker} ran {given.task}, and asked for another task"
                 sentence += f" at {step.now:.3f} s without reporting it{instead}"
                 yield Mistake(
-                    req.REPORTS_TASKS,
                     sentence,
                     step.worker,
                     now=step.now,
@@ -192,7 +190,6 @@ def overtaken_report(run: Observations) -> Iterator[Mistake]:
                 "GetTask reached the coordinator before that report, and got the same task again"
             )
             yield Mistake(
-                req.RUNS_ONCE,
                 sentence,
                 involved=(step.worker,),
                 now=step.now,
@@ -206,4 +203,4 @@ def last_exchange(run: Observations) -> Iterator[Mistake]:
         if (worker.running and not worker.paused) or exit_time(worker) < math.inf:
             heard, sent = (len(run.messages(run.coordinator, k)) for k in ("deliver", "send"))
             totals = f"In all, the coordinator received {counted(heard, 'message')} and sent {sent}"
-            yield Mistake(req.PROGRESSES, f"{_last_exchange(run, worker.id)}. {totals}")
+            yield Mistake(f"{_last_exchange(run, worker.id)}. {totals}")

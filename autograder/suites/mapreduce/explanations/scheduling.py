@@ -6,13 +6,11 @@ import math
 from collections.abc import Iterator
 
 from autograder.base.wording import counted
-from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.explanations.mistake import Mistake
 from autograder.suites.mapreduce.harness.call_log import Call
 from autograder.suites.mapreduce.harness.inputs import count_words
-from autograder.suites.mapreduce.harness.observations import Observations, exit_time
+from autograder.suites.mapreduce.harness.observations import Observations
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, REPORTS, Step, Task, fields_of
-from autograder.testkit import Requirement
 
 _TIMEOUT = 10.0  # seconds
 # Times in seconds, with margins for the coordinator's own delays.
@@ -26,18 +24,18 @@ def invalid_task(run: Observations) -> Iterator[Mistake]:
     """Find an assignment that does not match the job's parameters."""
     for step in run.invalid_assignments():
         if (wanted := run.parameters(step.task)) is None:
-            yield _wrong_reply(req.VALID_TASKS, step, f", but the job has {_size(run)}")
+            yield _wrong_reply(step, f", but the job has {_size(run)}")
             continue
         for name, value in wanted.items():
             if (found := step.fields[name]) != value:
                 flaw = f" with {name}={found!a:.100}; expected {name}={value!a}"
-                yield _wrong_reply(req.VALID_TASKS, step, f"{flaw} (the job has {_size(run)})")
+                yield _wrong_reply(step, f"{flaw} (the job has {_size(run)})")
 
 
 def early_reduce(run: Observations) -> Iterator[Mistake]:
     """Find a reduce task that began before a map task had completed."""
     for step, task in _false_claims(run, "reduce_task", "map"):
-        mistake = _wrong_reply(req.MAPS_FIRST, step, _although(run, task, step.now))
+        mistake = _wrong_reply(step, _although(run, task, step.now))
         now = _repeated_report(run, task, step.now) or step.now
         tasks = [task, *(report.task for report in run.reports(now)[-1:])]
         yield mistake._replace(now=now, subjects=tuple(str(each.number) for each in tasks))
@@ -52,30 +50,28 @@ def early_reduce(run: Observations) -> Iterator[Mistake]:
         is_needed = run.not_found in task.files(run.n_reduce) or (reduces and name in begun)
         if is_needed and name not in finished:
             yield Mistake(
-                req.MAPS_FIRST,
                 f"a reduce task began at {begin:.3f} s, before the map of {name} had finished",
             )
 
 
 def early_end(run: Observations) -> Iterator[Mistake]:
     """Find a coordinator that exited, or replied `Exit`, before the job was complete."""
-    ended, missing = exit_time(run.job.coordinator), run.missing()
+    exits = (e for e in run.events if (e.kind, e.node) == ("exit", run.coordinator))
+    ended = next((event.now / 1e6 for event in exits if event.exit_code is not None), math.inf)
+    missing = run.missing()
     exited = f"the coordinator exited at {ended:.3f} s"
     if ended < math.inf and not any(e.kind == "deliver" for e in run.events):
         sentence = f"{exited}, before it had received a message. The job has {_size(run)}"
-        yield Mistake(req.STAYS, sentence, run.coordinator)
+        yield Mistake(sentence, run.coordinator)
     if ended < math.inf and run.steps:
-        is_reducing = any(step.sends("reduce_task") for step in run.steps)
         dismissal = next((step for step in run.steps if step.sends("exit")), None)
         decided = dismissal.now if dismissal else None
         if decided is not None:
             decided = max((step.now for step in run.reports(decided)), default=decided)
         for task in filter(run.snapshots.absent, run.unreported("reduce")):
-            requirement = req.COMPLETE_AT_EXIT if is_reducing else req.STAYS
             sentence = exited + _although(run, (*run.unreported("map"), task)[0], ended)
             now = _repeated_report(run, task, decided or ended) or decided
             yield Mistake(
-                requirement,
                 sentence,
                 run.coordinator,
                 (),
@@ -85,17 +81,15 @@ def early_end(run: Observations) -> Iterator[Mistake]:
             )
     for step, task in _false_claims(run, "exit", "reduce"):
         pending = (*run.unreported("map", step.now), task)[0]
-        mistake = _wrong_reply(req.STAYS, step, _although(run, pending, step.now))
+        mistake = _wrong_reply(step, _although(run, pending, step.now))
         yield mistake._replace(subjects=(str(pending.number),))
     if ended < math.inf and missing and not run.steps:
         reduced = {call.name for call in run.calls if call.kind == "reduce" and call.end <= ended}
         if reduced and (keys := count_words(run.contents).keys() - reduced):
             yield Mistake(
-                req.COMPLETE_AT_EXIT,
                 f"{exited}, although no worker had reduced the key {min(keys)!a} or written {missing[0]}",
             )
-        # A worker may have reported a task without writing its file, so the rule is unknown too.
-        yield Mistake(req.PROGRESSES, f"{exited}, although no worker had written {missing[0]}")
+        yield Mistake(f"{exited}, although no worker had written {missing[0]}")
 
 
 def early_reassignment(run: Observations) -> Iterator[Mistake]:
@@ -117,7 +111,6 @@ def early_reassignment(run: Observations) -> Iterator[Mistake]:
             if (report := reports.get(step.task)) and report.now < request.now:
                 late = _lateness(run, report)
                 yield Mistake(
-                    req.ACCEPTS_LATE_REPORTS if late else req.RUNS_ONCE,
                     f"{_reply(step)}, although {report.worker}'s report of that task had "
                     f"already arrived at {report.now:.3f} s{late}",
                     run.coordinator if run.has_unique_names else "",
@@ -133,7 +126,6 @@ def early_reassignment(run: Observations) -> Iterator[Mistake]:
                 if (name := names.get(step.worker)) == names.get(held.worker):
                     shared = f"{' and '.join(workers)} both sent the name {name!a:.60}"
                     yield Mistake(
-                        req.RUNS_ONCE,
                         f"{shared}, and {sentence}",
                         step.worker,
                         workers,
@@ -145,7 +137,6 @@ def early_reassignment(run: Observations) -> Iterator[Mistake]:
                     first is not held
                 )
                 yield Mistake(
-                    req.RUNS_ONCE,
                     sentence,
                     run.coordinator,
                     workers,
@@ -175,7 +166,6 @@ def early_repeat(run: Observations) -> Iterator[Mistake]:
         if first.node != call.node and age < _TOO_EARLY:
             are_distinct = fields_of(greetings[first.node]) != fields_of(greetings[call.node])
             yield Mistake(
-                req.RUNS_ONCE,
                 f"the coordinator sent {call.name} to {first.node} and {call.node} only {age:.3f} "
                 "s apart, and both mapped it",
                 run.coordinator if are_distinct else "",
@@ -208,7 +198,7 @@ def withheld_task(run: Observations) -> Iterator[Mistake]:
                 flaw = _although(run, task, step.now, with_reports=task not in holders)
                 if busy := [f"{t} on {w}" for t, w in current.items() if task not in holders]:
                     flaw += f". In progress: {', '.join(busy[:3])}"
-                yield _wrong_reply(req.REASSIGNS if task in holders else req.PARALLEL, step, flaw)
+                yield _wrong_reply(step, flaw)
 
 
 def abandoned_call(run: Observations) -> Iterator[Mistake]:
@@ -221,7 +211,6 @@ def abandoned_call(run: Observations) -> Iterator[Mistake]:
         is_lost = task not in finished and not run.job.worker(call.node).running
         if is_lost and heard[-1].now / 1e6 > call.begin + _OVERDUE:
             yield Mistake(
-                req.REASSIGNS,
                 f"{call.node} began {task} at {call.begin:.3f} s and never finished it, "
                 "and no other worker took it over",
                 involved=(call.node,),
@@ -287,9 +276,8 @@ def _reply(step: Step) -> str:
     return f"the coordinator {action} to {step.worker} at {step.now:.3f} s"
 
 
-def _wrong_reply(requirement: Requirement, step: Step, flaw: str) -> Mistake:
+def _wrong_reply(step: Step, flaw: str) -> Mistake:
     return Mistake(
-        requirement,
         _reply(step) + flaw,
         step.message.src,
         (step.worker,),

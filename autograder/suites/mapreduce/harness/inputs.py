@@ -38,8 +38,6 @@ _TRICKY_STRINGS = (
     ),
     *("\u4e2d", "\uff21", "\U0001f600", "\U0001f469\u200d\U0001f469\u200d\U0001f467", "\U0010ffff"),
 )
-RECORDS = 5_000
-WIDTH = 800  # characters per record
 
 
 def texts(cluster: Cluster, number: int = 4, words: int = 60) -> dict[str, str]:
@@ -114,17 +112,4 @@ def group_pairs(pairs: Iterable[Pair]) -> dict[str, list[str]]:
 
 def expected_pairs_output(pairs: Iterable[Pair]) -> dict[str, str]:
     """Return the expected output of the `Pairs` application."""
-    return {key: "|".join(values) for key, values in group_pairs(pairs).items()}
-
-
-def record_lines(random: Random) -> str:
-    """Generate a 4 MB input for the `Records` application, with a distinct key on each line."""
-    digits = random.randbytes(RECORDS * WIDTH // 2).hex()
-    width = WIDTH - 6
-    lines = (f"{n:05}{digits[n * width : (n + 1) * width]}" for n in range(RECORDS))
-    return "\n".join(lines)
-
-
-def expected_records_output(text: str) -> dict[str, str]:
-    """Return the expected output of the `Records` application."""
-    return {line[:8]: line[8:] for line in text.split("\n")}
+    return {key: "|".join(sorted(values)) for key, values in group_pairs(pairs).items()}

@@ -14,6 +14,7 @@ from autograder.base.wording import join_names
 from autograder.cluster.trace import Reason
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.checks.atomic_files import OutputWatcher
+from autograder.suites.mapreduce.checks.claims import Claims
 from autograder.suites.mapreduce.checks.invariants import Invariants
 from autograder.suites.mapreduce.checks.livelocks import LivelockWatcher
 from autograder.suites.mapreduce.checks.output import (
@@ -39,7 +40,16 @@ from autograder.suites.mapreduce.harness.workers import (
     REASSIGN_LIMIT,
     Workers,
 )
-from autograder.testkit import Cluster, Event, Member, Message, NodeFault, rules, verify_at_end
+from autograder.testkit import (
+    Cluster,
+    Event,
+    Member,
+    Message,
+    NodeFault,
+    Requirement,
+    rules,
+    verify_at_end,
+)
 
 COORDINATOR = "mapreduce/coordinator.py:Coordinator"
 END_LIMIT = 30.0  # seconds for the coordinator to exit after the job is complete
@@ -58,7 +68,7 @@ class Job(Workers):
         app: The application (see `make_app`), or None for a word count that logs its calls.
         folder: The shared directory, relative to that of the cluster.
         lenient: Whether to accept unsorted output, stray `mr-` names and missing empty output files.
-            A lenient job also extends its default time limit of 60 s by 15 s per task, as rule 5 allows.
+            A lenient job also extends its default time limit of 60 s by 15 s per task.
     """
 
     def __init__(
@@ -86,7 +96,8 @@ class Job(Workers):
         self.done_at = math.inf  # when all output files were first seen
         self.expected: Mapping[str, str] | None = None  # None stands for the word counts
         self._snapshots = Snapshots(cluster.folder, self.folder, n_reduce)
-        self.invariants = Invariants(self, self.is_complete)
+        self.invariants = Invariants(self, len(files), n_reduce, self.is_complete)
+        self._claims = Claims(self, self._snapshots, self.is_complete, self.observations)
         self._livelocks = LivelockWatcher(self, n_reduce, self.is_complete, self.observations)
         self.folder.mkdir(exist_ok=True)
         for name, content in files.items():
@@ -124,6 +135,8 @@ class Job(Workers):
         if event.node in self._ids:
             self._snapshots(event)
             self.invariants(event)
+            if self.is_audited:
+                self._claims(event)
             if not self.may_stall:
                 self._livelocks(event)
 
@@ -139,8 +152,9 @@ class Job(Workers):
         trace.diagnoses = [lambda error: find_cause(self.observations(), error)]
         if self.done_at < math.inf:
             self._check_contents()
-        # Students make their files atomic in the step that introduces crashes.
-        if any(event.kind in ("crash", "pause") for event in self.observations().events):
+        if (
+            self.has_faults()
+        ):  # students make their files atomic in the step that introduces crashes
             self.invariants.check_files()
         trace.diagnoses = diagnoses
         trace.watchers.remove(self._observe)
@@ -266,12 +280,20 @@ class Job(Workers):
         """Raise `AssertionError` if the output is incomplete after a wait of up to `within` seconds."""
         if not self.is_complete():
             when = f"within {within:g} s" if self.running() else "before all nodes had stopped"
-            is_empty = not (self._expected_output() or self.coordinator.running)
-            raise (req.EMPTY_OUTPUTS if is_empty else req.PROGRESSES).broken(
+            raise self.progress_requirement().broken(
                 f"{join_names(self.missing())} did not appear {when}",
                 involved=(self.coordinator.id,),
             )
         self.done_at = min(self.done_at, self.cluster.now)
+
+    def progress_requirement(self, usual: Requirement | None = None) -> Requirement:
+        """Return the requirement that a stall breaks. No job can finish once its nodes have left."""
+        if exit_time(self.coordinator) < math.inf and not self.is_complete():
+            run = self.observations()
+            if run.steps and not run.unreported("reduce"):
+                return req.WRITES_FILES if self._expected_output() else req.EMPTY_OUTPUTS
+            return req.STAYS if run.steps or self._expected_output() else req.EMPTY_OUTPUTS
+        return self.invariants.broken_by_exits() or super().progress_requirement(usual)
 
     def is_complete(self) -> bool:
         """Return whether all output files exist, or some exist and contain the whole output."""
@@ -299,7 +321,7 @@ class Job(Workers):
         """Wait as `finish` does, but heal the network before bad luck can fail a correct program.
 
         Random faults can hit any number of attempts in a row. They can therefore use up any time limit,
-        or make every worker give up as rule 7 allows, in which case a new worker finishes the job.
+        or make every worker give up after 15 s, in which case a new worker finishes the job.
         """
 
         async def replace_workers() -> None:
@@ -389,6 +411,25 @@ class Job(Workers):
             )
 
 
+def new_job(
+    cluster: Cluster,
+    files: Mapping[str, str | bytes],
+    n_reduce: int = 3,
+    app: dict[str, Any] | None = None,
+    folder: str = ".",
+    *,
+    unreliable: bool = False,
+) -> Job:
+    """Return a lenient job with all of the suite's audits.
+
+    A hardening test passes `unreliable` if it keeps workers from reaching the coordinator.
+    """
+    job = Job(cluster, files, n_reduce, app, folder, lenient=True)
+    job.is_audited = True
+    job.is_unreliable = unreliable
+    return job
+
+
 def _may_have_given_up(worker: Member) -> bool:
-    """Return whether a worker was killed, or exited late enough in the run to have obeyed rule 7."""
+    """Return whether a worker was killed, or exited late enough in the run to have tried for 15 s."""
     return not worker.running and exit_time(worker) >= req.EARLIEST_GIVE_UP

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import math
-import re
-from collections.abc import AsyncIterator, Awaitable, Callable, Collection
-from contextlib import asynccontextmanager, suppress
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Iterator
+from contextlib import asynccontextmanager, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -15,14 +14,17 @@ from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.harness import call_log
 from autograder.suites.mapreduce.harness.call_log import Call
 from autograder.suites.mapreduce.harness.faults import AtFileOperation
-from autograder.testkit import DIE, GO, Cluster, CrashDecision, First, Member
+from autograder.testkit import DIE, GO, Cluster, CrashDecision, Event, First, Member, Requirement
 
 APPS = SUITES / "mapreduce" / "apps"
 WORKER = "mapreduce/worker.py:Worker"
 TASK_TIMEOUT = 10.0  # seconds (rule 5)
 BEFORE_TIMEOUT = TASK_TIMEOUT - 1
-HANDOVER = 5.0  # seconds for an idle worker to receive an available task (rule 5)
-REASSIGN_LIMIT = TASK_TIMEOUT + HANDOVER  # seconds for a lost task to reach an idle worker
+LONG_TASK = 8.0  # seconds, which even a coordinator that counts whole seconds allows
+HANDOVER = 5.0  # seconds for an idle worker to receive an available task (rule 4)
+REASSIGN_LIMIT = TASK_TIMEOUT + HANDOVER  # seconds for a lost task to reach an idle worker promptly
+# A coordinator that looks for overdue tasks every ten seconds needs that much longer (rule 5).
+TAKEOVER_LIMIT = REASSIGN_LIMIT + TASK_TIMEOUT
 GIVE_UP_LIMIT = 60.0  # seconds that a worker may wait for its coordinator (rule 7)
 # The keywords of `add_worker` that select one call, and their selectors in `apps/witness.py`.
 _NTH_CALLS = {
@@ -34,7 +36,7 @@ _NTH_CALLS = {
 
 
 def make_app(name: str, **settings: Any) -> dict[str, Any]:
-    """Return the `app` option for a test application, as in `make_app("pairs.py:Pairs", sort=True)`."""
+    """Return the `app` option for a test application, as in `make_app("pairs.py:Pairs")`."""
     return {"$load": f"{APPS / name}", **settings}
 
 
@@ -48,6 +50,9 @@ class Workers:
         self.nonce = f"{cluster.random.getrandbits(32):08x}"
         self.is_numbered = False  # whether even the first coordinator's ID has a number
         self.is_mounted = False  # whether new workers see `folder` as a file system of its own
+        self.is_unreliable = False  # whether the test keeps workers from reaching the coordinator
+        self.has_long_tasks = False  # whether a task times out on every worker
+        self.is_audited = False  # whether audits also run while the job does
         self.time_limit = GIVE_UP_LIMIT  # seconds for any wait that has no deadline of its own
         self.workers: list[Member] = []
         self.joined_at: dict[str, float] = {}  # in seconds, by worker ID
@@ -133,11 +138,20 @@ class Workers:
         """Return one worker's calls so far."""
         return [c for c in call_log.read_calls([worker], self.nonce) if kind in (None, c.kind)]
 
-    def memory(self, worker: Member) -> int:
-        """Return the growth of a worker's peak memory in bytes, as printed by `apps/records.py`."""
-        matches = (re.fullmatch(rf"@{self.nonce} peak (\d+)", line) for line in worker.printed())
-        peaks = [int(match[1]) for match in matches if match]
-        return max(peaks, default=0) - min(peaks, default=0)
+    def has_faults(self) -> bool:
+        """Return whether one of the job's nodes has been killed or paused."""
+        events = self.cluster.trace.events
+        return any(each.kind in ("crash", "pause") and each.node in self._ids for each in events)
+
+    def progress_requirement(self, usual: Requirement | None = None) -> Requirement:
+        """Return the requirement that a stall breaks: `usual`, or the one about the test's faults."""
+        if usual:
+            return usual
+        if self.has_long_tasks:
+            return req.FINISHES_LONG_TASKS
+        if self.is_unreliable:
+            return req.TOLERATES_NETWORK
+        return req.RECOVERS if self.has_faults() else req.PROGRESSES
 
     def worker(self, id: str) -> Member:
         """Return the worker with this name."""
@@ -153,10 +167,10 @@ class Workers:
         await self._until(lambda: len(self.runs(kind)) >= nth, what)
         return self.runs(kind)[nth - 1]
 
-    async def begun_on(self, worker: Member) -> Call:
-        """Wait for a worker's first call of `map` or `reduce`, and return it."""
+    async def begun_on(self, worker: Member, usual: Requirement | None = None) -> Call:
+        """Wait for a worker's first call, and return it. `usual` is for `progress_requirement`."""
         what = f"{worker.id} calls map or reduce"
-        await self._until(lambda: bool(self.calls_on(worker)), what, worker.id)
+        await self._until(lambda: bool(self.calls_on(worker)), what, worker.id, usual=usual)
         return self.calls_on(worker)[0]
 
     async def wait_for_call(
@@ -171,7 +185,7 @@ class Workers:
         def later() -> list[Call]:
             return [r for r in self.runs(run.kind) if r.task == run.task and r.begin > run.begin]
 
-        with req.REASSIGNS.checking(involved=(self.coordinator.id, run.node)):
+        with self._expecting(req.REASSIGNS, run.node):
             await self.cluster.until(
                 lambda: bool(later()),
                 within,
@@ -190,19 +204,37 @@ class Workers:
         await self._ended(worker)
 
     async def kill_before_reporting(self, worker: Member, kind: str) -> None:
-        """Kill a worker as it sends its first message after a map or reduce, and drop the message."""
+        """Kill a worker just before it sends its first message after a map or reduce.
+
+        A step cannot be interrupted, so the worker finishes it, and the message is discarded.
+        """
         point = First(1, lambda m: m.src == worker.id and self._has_done(worker, kind))
-        what = f"the next message from {worker.id} after a {kind} is lost"
+        what = f"{worker.id} is killed before it can send a message after its {kind}"
         with self.cluster.network.rule(point, what=what):
             await self._wait_or_exit(point.reached.wait(), worker)
         await self.cluster.crash(worker)
 
     async def kill_before_reply(self, worker: Member) -> None:
         """Kill a worker while the next message to it is in flight."""
-        point = First(1, lambda message: message.dest == worker.id)
-        with self.cluster.network.rule(point, what=f"the next message to {worker.id} is lost"):
-            await self._wait_or_exit(point.reached.wait(), worker)
+        await self._wait_or_exit(self.message_to(worker), worker)
         await self.cluster.crash(worker)
+
+    async def message_to(self, worker: Member, nth: int = 1) -> None:
+        """Wait until the nth message to a worker from now on is in flight."""
+        is_sent, remaining = asyncio.Event(), nth
+
+        def count(event: Event) -> None:
+            nonlocal remaining
+            if event.kind == "send" and event.message and event.message.dest == worker.id:
+                remaining -= 1
+                if remaining == 0:
+                    is_sent.set()
+
+        self.cluster.trace.watchers.append(count)
+        try:
+            await is_sent.wait()
+        finally:
+            self.cluster.trace.watchers.remove(count)
 
     @asynccontextmanager
     async def cut_off(self, worker: Member) -> AsyncIterator[None]:
@@ -243,9 +275,25 @@ class Workers:
         what = f"{worker.id} reaches the point of a task where the test interrupts it, or exits"
         await self._until(lambda: not worker.running, what, worker.id)
 
-    async def _until(self, condition: Callable[[], bool], what: str, *workers: str) -> None:
-        with req.PROGRESSES.checking(involved=(self.coordinator.id, *workers)):
+    async def _until(
+        self,
+        condition: Callable[[], bool],
+        what: str,
+        *workers: str,
+        usual: Requirement | None = None,
+    ) -> None:
+        with self._expecting(usual, *workers):
             await self.cluster.until(condition, self.time_limit, what)
+
+    @contextmanager
+    def _expecting(self, usual: Requirement | None, *workers: str) -> Iterator[None]:
+        """Cite the `progress_requirement` at the moment when a wait in the block times out."""
+        try:
+            yield
+        except AssertionError:
+            requirement = self.progress_requirement(usual)
+            with requirement.checking(involved=(self.coordinator.id, *workers)):
+                raise
 
     def _has_done(self, worker: Member, kind: str) -> bool:
         return any(call.end < math.inf for call in self.calls_on(worker, kind))

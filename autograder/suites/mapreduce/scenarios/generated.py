@@ -10,7 +10,7 @@ from typing import NamedTuple
 from autograder.cluster import seeds
 from autograder.suites.mapreduce.apps.pairs import Traced
 from autograder.suites.mapreduce.harness.inputs import WORDS, Pair, group_pairs, tricky_pairs
-from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.job import Job, new_job
 from autograder.suites.mapreduce.harness.workers import APPS, make_app
 from autograder.suites.support.scenarios.scripts import log_step, script
 from autograder.testkit import Cluster, cases
@@ -25,7 +25,6 @@ class Shape(NamedTuple):
 
     inputs: Callable[[Random], Inputs]
     n_reduce: int
-    folder: str = "job"
     faults: Callable[[Job], Awaitable[None]] | None = None  # called once the job has started
 
 
@@ -45,12 +44,6 @@ def plain(number: int, keys: int) -> Callable[[Random], Inputs]:
         return list(zip(names, contents, strict=True))
 
     return generate
-
-
-def repeated(random: Random) -> Inputs:
-    """Generate a list of inputs in which one occurs three times, twice of them in a row."""
-    one, other = plain(2, 3)(random)
-    return [one, one, other, one]
 
 
 def lookalikes(random: Random) -> Inputs:
@@ -78,14 +71,6 @@ def oversized(random: Random) -> Inputs:
     return [(name, [*pairs, (text * 16_000, "key"), ("k0", text * 120_000), ("k0", "last")])]
 
 
-def oddly_named(random: Random) -> Inputs:
-    """Generate inputs whose names resemble each other, temporary files or the files of a job."""
-    names = ["a/part", "b/part", "part.txt", "part.csv", "a/../b/up", " a, b", "-", "7", "n" * 120]
-    names += [".hidden", "notes.tmp", "tmp-notes", "notes.gz", "old/mr-0-0", "old/mr-out-0", "~"]
-    contents = (pairs for _, pairs in plain(len(names), 2)(random))
-    return list(zip(random.sample(names, len(names)), contents, strict=True))
-
-
 def sequential_output(app: Traced, emitted: list[list[Pair]]) -> dict[str, str]:
     """Reduce the pairs of each input as `sequential.py` does, which a suite may not import."""
     groups = group_pairs(pair for pairs in emitted for pair in pairs)
@@ -95,8 +80,6 @@ def sequential_output(app: Traced, emitted: list[list[Pair]]) -> dict[str, str]:
 async def run_generated_jobs(
     cluster: Cluster,
     shapes: Mapping[str, Shape],
-    ordered: bool = False,
-    named: bool = False,
     check: Callable[[Job], None] = lambda job: None,
 ) -> None:
     """Run one job of each shape, and check its output.
@@ -104,28 +87,24 @@ async def run_generated_jobs(
     Args:
         cluster: The cluster.
         shapes: The kinds of job, by label.
-        ordered: Whether the output depends on the order of a key's values.
-        named: Whether the output depends on the file names that `map` receives.
         check: A further check of each job, for a deviation that only the calling test should charge.
     """
     for shape in cases(cluster, shapes):
         with script(cluster):
-            check(await _run_job(cluster, shape, {"sort": not ordered, "named": named}))
+            check(await _run_job(cluster, shape))
 
 
-async def _run_job(cluster: Cluster, shape: Shape, settings: dict[str, bool]) -> Job:
+async def _run_job(cluster: Cluster, shape: Shape) -> Job:
     inputs = shape.inputs(seeds.stream(cluster.seed, "inputs", *cluster.trace.labels))
     encode = json.JSONEncoder(ensure_ascii=False, separators=(",\n", ":")).encode
     files = {name: encode(pairs) for name, pairs in inputs}
-    job = Job(
-        cluster, files, shape.n_reduce, folder=f"{shape.folder}{len(cluster.members)}", lenient=True
-    )
-    job.inputs, app = [name for name, _ in inputs], Traced(**settings)
+    job = new_job(cluster, files, shape.n_reduce, folder=f"job{len(cluster.members)}")
+    app = Traced()
     job.pairs = [list(app.map(name, files[name])) for name in job.inputs]
     if sum(map(len, files.values())) > _MAX_LOGGED:
-        job.app = make_app("pairs.py:Traced", **settings)
+        job.app = make_app("pairs.py:Traced")
     else:
-        job.use_logged_app(str(APPS / "pairs.py:Traced"), **settings)
+        job.use_logged_app(str(APPS / "pairs.py:Traced"))
     log_step(cluster, f"a job starts with 1 worker, n_reduce={job.n_reduce} and files={job.inputs}")
     job.expected = sequential_output(app, job.pairs)
     await job.start(1)
@@ -133,5 +112,4 @@ async def _run_job(cluster: Cluster, shape: Shape, settings: dict[str, bool]) ->
         await shape.faults(job)
     await job.done()
     await job.close()
-    job.invariants.check_files()
     return job

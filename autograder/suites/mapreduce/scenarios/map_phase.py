@@ -22,7 +22,7 @@ from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.checks.invariants import check_no_repeats
 from autograder.suites.mapreduce.explanations.data import wrong_name
 from autograder.suites.mapreduce.harness.inputs import WORDS
-from autograder.suites.mapreduce.harness.job import Job
+from autograder.suites.mapreduce.harness.job import Job, new_job
 from autograder.suites.mapreduce.harness.workers import BEFORE_TIMEOUT, HANDOVER
 from autograder.testkit import Cluster, Kind
 
@@ -42,7 +42,7 @@ async def start_map_phase(cluster: Cluster) -> Job:
     # partition, which would hide that mistake. They disagree on this word, on both hosts.
     word = "".join(Random(0).choices(ascii_lowercase, k=_LETTERS))
     files = {f"book-{x}.txt": " ".join([*WORDS[:x], word, WORDS[-1]]) for x in range(_INPUTS)}
-    job = Job(cluster, files, _REDUCES, folder="job", lenient=True)
+    job = new_job(cluster, files, _REDUCES, folder="job")
     await job.start(_WORKERS, second_map=_ENDLESS)
     return job
 
@@ -62,7 +62,7 @@ async def wait_for_all_maps(job: Job) -> None:
     early = (call for call in calls if call.begin < calls[0].begin + BEFORE_TIMEOUT)
     check_no_repeats(early, although="nothing failed and ten seconds had not passed")
     if names := unmapped():
-        raise req.PARALLEL.broken(
+        raise job.progress_requirement(req.PARALLEL).broken(
             f"no worker began the map of {join_names(names)} within {_TIME_LIMIT:g} s; "
             f"expected the {_WORKERS} workers to share all {_INPUTS} inputs",
             involved=(job.coordinator.id,),

@@ -9,8 +9,8 @@ from typing import Any
 from autograder.base.wording import counted
 from autograder.cluster.runner.final_checks import heal
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.harness.job import Job
-from autograder.suites.mapreduce.harness.workers import HANDOVER, TASK_TIMEOUT
+from autograder.suites.mapreduce.harness.job import Job, new_job
+from autograder.suites.mapreduce.harness.workers import HANDOVER, REASSIGN_LIMIT, TAKEOVER_LIMIT
 from autograder.suites.support.scenarios.scripts import log_step, script
 from autograder.testkit import Cluster, Member
 
@@ -24,7 +24,7 @@ _JOB_TIME = 3600.0  # more than all of a job's waits together
 async def start_job(cluster: Cluster, files: Mapping[str, str], n_reduce: int) -> Job:
     """Start a word count in a new directory, without any workers."""
     cluster.allow(cluster.now + _JOB_TIME)
-    job = Job(cluster, files, n_reduce, folder=f"job{len(cluster.members)}", lenient=True)
+    job = new_job(cluster, files, n_reduce, folder=f"job{len(cluster.members)}")
     job.is_numbered = True  # so that a failure reads the same if a minimized run skips earlier jobs
     await job.start(0)
     size = f"{counted(len(files), 'map task')} and {counted(n_reduce, 'reduce task')}"
@@ -66,12 +66,16 @@ async def kill_newcomer(job: Job) -> None:
         await kill(job, worker)
 
 
-async def check_take_over(job: Job, worker: Member, lost_at: float) -> None:
-    """Wait as long as rule 5 allows for a new worker to begin a task that was lost at `lost_at`."""
-    # A worker that joins after the timeout, such as 14 s after the loss, still gets the whole handover.
-    available_at = max(lost_at + TASK_TIMEOUT, job.joined_at[worker.id])
-    left = available_at + HANDOVER + MARGIN - job.cluster.now
-    req.REASSIGNS.check(
+async def check_take_over(job: Job, worker: Member, lost_at: float, *, prompt: bool) -> None:
+    """Wait for a new worker to begin a task that was lost at `lost_at`.
+
+    The deadline is that of rule 5 or, with `prompt`, that of its hardening clause.
+    """
+    limit = REASSIGN_LIMIT if prompt else TAKEOVER_LIMIT
+    # A worker that joins just before the deadline still gets the whole handover.
+    deadline = max(lost_at + limit, job.joined_at[worker.id] + HANDOVER)
+    left = deadline + MARGIN - job.cluster.now
+    (req.REASSIGNS_PROMPTLY if prompt else req.REASSIGNS).check(
         await job.wait_for_call(worker, None, 1, left),
         f"{worker.id} was still idle at {job.cluster.now:.1f} s; expected it to begin a task, "
         f"because a task was lost at {lost_at:.1f} s",
