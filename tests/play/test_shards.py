@@ -26,6 +26,7 @@ MUTANTS = sorted(path.stem for path in (mutants.HERE / LAB).glob("*.toml"))
 MUTANTS.remove("one_away_all_away")
 PROBES = [key_in(shard) for shard in range(SHARDS)]
 GET_COMMANDS = {
+    "shards_by_the_paper": lambda key: ["get", {"key": key}],
     "shards_in_phases": lambda key: json.dumps({"do": "get", "key": key}),
     "shards_near_limits": lambda key: {"do": "get", "with": {"key": key}},
 }

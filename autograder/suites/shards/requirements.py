@@ -55,7 +55,7 @@ REFUSES = Requirement(
 REPLIES = Requirement(
     OWNERSHIP,
     Kind.PROGRESS,
-    "The leader replies to a get or put with its result, or with WrongGroup if the group lacks the shard.",
+    "The leader replies to a request with its result, or with WrongGroup if the group lacks the shard.",
 )
 RESULT_FROM_LOG = Requirement(
     OWNERSHIP,
@@ -64,10 +64,10 @@ RESULT_FROM_LOG = Requirement(
     "linearizability",
     clause="The log decides",
 )
-ERROR_FROM_LOG = Requirement(
+PASSES_ON_ERROR = Requirement(
     OWNERSHIP,
     Kind.DEVIATION,
-    "Only the log decides on WrongGroup, so a follower or a deposed leader passes on the log's error.",
+    "A follower or a deposed leader passes on the log's error, so that the client tries another server.",
     clause="The log decides",
 )
 ACKNOWLEDGES = Requirement(
@@ -116,8 +116,7 @@ KEEPS_FROZEN_DATA = Requirement(
 LATEST_DATA = Requirement(
     LINEARIZABILITY,
     Kind.SAFETY,
-    "A key reflects each successful put once, even after a retried put and a duplicate or late step "
-    "of a move.",
+    "A key reflects each successful put once, even after moves, snapshots and repeated requests.",
     "linearizability",
 )
 STORE_RESULT = Requirement(
@@ -131,24 +130,18 @@ RIGHT_REJECTION = Requirement(
     Kind.DEVIATION,
     "A rejected put gets KeyDoesNotExist for a missing key, and PreconditionFailed for a wrong version.",
 )
-ANY_STRING = Requirement(
-    LINEARIZABILITY,
-    Kind.SAFETY,
-    "Any string, even the empty one, works as a key or a value, and survives moves and snapshots.",
-    "linearizability",
-)
 FREES_SPACE = Requirement(
     DELETION,
     Kind.COST,
-    "After a `Delete`, the shard's keys and values take no space in memory or in snapshots.",
+    "After a `Delete`, the shard's keys and values take no space in snapshots.",
 )
 
 # Clerks
 FINDS_SHARD = Requirement(
     CLERK,
     Kind.PROGRESS,
-    "A clerk finds the group that has the shard and passes on its result or rejection within 1 s, or "
-    "within 3 s if another group is down.",
+    "Once a reconfiguration has ended, a clerk finds the group that has the shard within 10 s, and "
+    "passes on its result or rejection.",
 )
 KEEPS_TRYING = Requirement(
     CLERK,
@@ -157,18 +150,11 @@ KEEPS_TRYING = Requirement(
     "PreconditionFailed.",
     clause="Waiting",
 )
-ONE_REQUEST = Requirement(
-    CLERK,
-    Kind.COST,
-    "Once a clerk has found a shard, an operation takes one request to that group and none to the "
-    "configuration store.",
-    clause="Known shard",
-)
 CLERK_RATE = Requirement(
     CLERK,
     Kind.COST,
-    "A clerk sends at most 100 requests per second for one operation.",
-    clause="Moving shard",
+    "A clerk pauses between its attempts, and sends at most 250 requests per second for one operation.",
+    clause="Waiting",
 )
 NEW_NUMBER = Requirement(
     CLERK,
@@ -225,7 +211,7 @@ HIGHER_NUMBER = Requirement(
 RETURNS = Requirement(
     CONTROLLER,
     Kind.PROGRESS,
-    "`join` and `leave` raise no error, and return within 5 s once all groups reply.",
+    "`join` and `leave` raise no error, and return within 30 s once all groups reply.",
 )
 AWAITS_SHARDS = Requirement(
     CONTROLLER,
@@ -238,12 +224,6 @@ MAKES_CHANGE = Requirement(
     Kind.PROGRESS,
     "When it returns, `join` has added the group with the given servers unless it was a member, and "
     "`leave` has removed it.",
-)
-CONTROLLER_RATE = Requirement(
-    CONTROLLER,
-    Kind.COST,
-    "A controller sends at most 100 requests per second while a group is down.",
-    clause="Outage of a group",
 )
 FINISHES = Requirement(
     CRASHES,
@@ -265,17 +245,10 @@ NO_OVERWRITE = Requirement(
     "overwrites a later one.",
     "agreement on the configuration",
 )
-CHANGES_ONCE = Requirement(
+KEEPS_ALL_CHANGES = Requirement(
     CONCURRENCY,
     Kind.DEVIATION,
-    "Each controller makes its change exactly once: it starts over if another one's put wins, and "
-    "never redoes a change that was undone.",
-)
-LATE_RETURNS = Requirement(
-    CONCURRENCY,
-    Kind.PROGRESS,
-    "Once others have completed its reconfiguration, a late controller returns. It neither waits for "
-    "a group that has left nor makes its change again.",
+    "Each controller makes its own change and no other, and starts over if another one's put wins.",
 )
 
 # The whole store
@@ -293,6 +266,71 @@ COMPLETES = Requirement(
 UNAFFECTED = Requirement(
     CONTROLLER,
     Kind.PROGRESS,
-    "A reconfiguration does not delay operations on shards that do not move.",
+    "A reconfiguration does not block operations on shards that do not move.",
     clause="Other shards",
+)
+
+# Hardening
+BALANCES_MANY = Requirement(
+    BALANCE,
+    Kind.COST,
+    "With more groups than shards, no group has two shards, and as few shards move as possible.",
+    clause="Many groups",
+)
+REFUSAL_FROM_LOG = Requirement(
+    OWNERSHIP,
+    Kind.DEVIATION,
+    "Only the log decides on WrongGroup, so a server does not reply with it from its own state.",
+    clause="Early refusal",
+)
+ANY_STRING = Requirement(
+    CONTENTS,
+    Kind.SAFETY,
+    "Any string, even the empty one, works as a key or a value, and survives moves and snapshots.",
+    "linearizability",
+    clause="Any string",
+)
+ONE_REQUEST = Requirement(
+    CLERK,
+    Kind.COST,
+    "Once a clerk has found a shard, an operation takes one request to that group and none to the "
+    "configuration store.",
+    clause="Known shard",
+)
+FINDS_MOVING_SHARD = Requirement(
+    CLERK,
+    Kind.PROGRESS,
+    "A clerk finds a shard at its old or its new group within 1 s, or within 3 s if a group is down.",
+    clause="Moving shard",
+)
+AWAITS_FIRST_GROUP = Requirement(
+    CLERK,
+    Kind.PROGRESS,
+    "A clerk waits until the first group has joined, and finds the shard within 1 s of its install.",
+    clause="First group",
+)
+NEVER_GIVES_UP = Requirement(
+    CLERK,
+    Kind.PROGRESS,
+    "A clerk waits as long as it takes, and completes its operation soon after the shard is available.",
+    clause="Long wait",
+)
+OUTLASTS_OUTAGE = Requirement(
+    CONTROLLER,
+    Kind.PROGRESS,
+    "A controller waits as long as it takes, and returns within 5 s after the group is back.",
+    clause="Long outage",
+)
+NOT_REDONE = Requirement(
+    CONCURRENCY,
+    Kind.DEVIATION,
+    "A controller never makes its change again after another one has undone it.",
+    clause="Undone change",
+)
+LATE_RETURNS = Requirement(
+    CONCURRENCY,
+    Kind.PROGRESS,
+    "Once others have completed its reconfiguration, a late controller returns, and does not wait for "
+    "a group that has left.",
+    clause="Group that has left",
 )

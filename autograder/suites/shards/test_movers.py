@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 from random import Random
 
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.harness.controllers import CHANGE_LIMIT, ControllerHarness
+from autograder.suites.shards.harness.controllers import ControllerHarness
 from autograder.suites.shards.harness.deployment import deploy
 from autograder.suites.shards.scenarios.controller_walk import GROUPS, OPPOSITE, ControllerWalk
 from autograder.suites.shards.scenarios.reconfigurations import (
@@ -18,20 +18,21 @@ from autograder.suites.shards.scenarios.reconfigurations import (
 )
 from autograder.suites.shards.test_mover import groups_after, maybe_at_first
 from autograder.suites.shards.test_moves import join_initial_groups
-from autograder.suites.support.operations.requests import OK
 from autograder.suites.support.own_layers.repeats import on_own_layers
 from autograder.suites.support.scenarios.pauses import PausePoint, pause_points
 from autograder.suites.support.scenarios.scripts import log_step, script
 from autograder.suites.support.scenarios.walks import run_walks
-from autograder.suites.support.stores.fake_store import unreliable
-from autograder.testkit import Cluster, Member, cases, enforces, points, variants
+from autograder.suites.support.stores.fake_store import no_faults, unreliable
+from autograder.testkit import Cluster, Member, cases, enforces, hardening, points, variants
 
 _SEQUELS = {
     "another controller finishes it": "",
     "another controller finishes and undoes it": "undo",
     "another controller finishes it, and a third one crashes": "crash",
-    "another controller begins the same change, and crashes": "race",
 }
+_OUTAGE = 1.1  # seconds; enough for a timeout
+_METHODS = {f"a late {name}": name for name in ("join", "leave", "finish")}
+_MAYBES = {"no put raises Maybe": False, "puts raise Maybe": True}
 
 
 @points(2)
@@ -91,14 +92,17 @@ async def _paused_before_put(
     with script(harness.cluster):
         async with harness.paused(PausePoint(harness.cluster, 1), call, only="put"):
             yield
-        await call.expect(OK, within=CHANGE_LIMIT)
+        await harness.await_return(call)
 
 
-@points(1)
+@points(2)
 @enforces(9)
 async def test_who_writes_first(cluster: Cluster) -> None:
-    """When two controllers race to store a configuration, the loser starts over, even after a Maybe."""
-    harness = ControllerHarness(cluster)
+    """When two controllers race to store a configuration, the loser starts over, even after a Maybe.
+
+    If the winner has made the same change and crashed, the loser completes the reconfiguration.
+    """
+    harness = ControllerHarness(cluster, "ABCDE")
     harness.groups.policy = maybe_at_first()
     late, other = await harness.start_controller(), await harness.start_controller()
     async with _paused_before_put(harness, late, "join", "A"):
@@ -108,28 +112,10 @@ async def test_who_writes_first(cluster: Cluster) -> None:
         async with _paused_before_put(harness, late, name, "B"):
             await harness.change(other, name, "C")
         harness.check(groups)
-
-
-@points(1)
-@enforces(9)
-async def test_done_is_done(cluster: Cluster) -> None:
-    """A late controller neither redoes a change that others undid, nor waits for a group that has left."""
-    harness = ControllerHarness(cluster, "ABCDE")
-    late, other = await harness.start_controller(), await harness.start_controller()
-    with script(cluster):
-        call = harness.begin(late, "join", "C")
-        log_step(cluster, f"{call.name} begins the first reconfiguration")
-        async with harness.paused(PausePoint(cluster, 4), call):
-            log_step(cluster, f"{other.id} adds group A, and removes group C if it has joined")
-            await harness.change(other, "join", "A")
-            if "C" in harness.config.groups:
-                await harness.change(other, "leave", "C")
-                harness.groups.replace_server("C")
-        await call.expect(OK, within=CHANGE_LIMIT)
-    for name in cases(cluster, {f"a late {name}": name for name in ("join", "leave", "finish")}):
-        for sequel in cases(cluster, _SEQUELS):
-            for point in pause_points(cluster, limit=3 if sequel == "race" else 12):
-                await _overtake(harness, late, other, name, sequel, point)
+    harness.groups.policy = no_faults
+    for name in cases(cluster, _METHODS):
+        for point in pause_points(cluster, limit=3):
+            await _overtake(harness, late, other, name, "race", point)
 
 
 async def _overtake(
@@ -140,7 +126,10 @@ async def _overtake(
     sequel: str,
     point: PausePoint,
 ) -> None:
-    """Pause a call that adds or removes group C, while another controller makes the same change."""
+    """Pause a call that adds or removes group C, while another controller makes the same change.
+
+    `sequel` is a value of `_SEQUELS`, or "race" if the other controller crashes after its first put.
+    """
     cluster, change = harness.cluster, "leave" if name == "finish" else name
     await harness.reset(groups_after("ABDE", OPPOSITE[change], "C"), Random(0))
     groups = groups_after("ABDE", change, "C")
@@ -164,15 +153,22 @@ async def _overtake(
         if sequel != "race" and "C" not in (*groups, *harness.config.groups):
             log_step(cluster, "group C is shut down")
             harness.groups.replace_server("C")
-    await call.expect(OK, within=CHANGE_LIMIT * (2 if sequel == "crash" else 1))
+    await harness.await_return(call, requirement=None if sequel == "race" else req.LATE_RETURNS)
     if sequel == "crash":
         await harness.change(other, "finish")
+    if sequel == "undo":
+        req.NOT_REDONE.check(
+            {*harness.config.groups} == {*groups},
+            f"{call.name} left the groups {', '.join(sorted(harness.config.groups))}; expected "
+            f"{', '.join(sorted(groups))}",
+            at_fault=late.id,
+        )
     harness.check(groups)
 
 
 @points(1)
 @enforces(1, 7, 9)
-@variants(doubtful={"no put raises Maybe": False, "puts raise Maybe": True})
+@variants(doubtful=_MAYBES)
 async def test_late_mover_undoes_nothing(cluster: Cluster, doubtful: bool) -> None:
     """Wherever a controller is paused, it completes its change and preserves the changes of others.
 
@@ -183,10 +179,63 @@ async def test_late_mover_undoes_nothing(cluster: Cluster, doubtful: bool) -> No
     await change_without_faults(harness, controllers[0])
     await change_with_outages(harness, controllers[0], "delete", 1.1)
     await recover(harness, controllers[0])
+    await _finish_during_an_outage(harness, controllers[0], controllers[1])
     harness.deviations.enforce(req.BALANCED, req.DELETES)
     await run_walks(cluster, lambda _: ControllerWalk(harness, controllers, doubtful), 20, steps=10)
+
+
+async def _finish_during_an_outage(harness: ControllerHarness, late: Member, other: Member) -> None:
+    """Let one controller complete a reconfiguration while another's request is timing out."""
+    await harness.begin_and_crash("AB")
+    with harness.down_at("freeze"):
+        call = harness.begin(late, "finish")
+        await call.ends_within(_OUTAGE)
+    await harness.cluster.pause(late)
+    harness.groups.silent = set()
+    await harness.change(other, "finish")
+    await asyncio.sleep(_OUTAGE)
+    await harness.cluster.resume(late)
+    await harness.await_return(call)
+    harness.check("AB")
+
+
+@hardening(1)
+@enforces(9)
+async def test_done_is_done(cluster: Cluster) -> None:
+    """A late controller neither redoes a change that others undid, nor waits for a group that has left."""
+    harness = ControllerHarness(cluster, "ABCDE")
+    late, other = await harness.start_controller(), await harness.start_controller()
     with script(cluster):
-        walk = ControllerWalk(harness, controllers, has_maybe=False)
+        call = harness.begin(late, "join", "C")
+        log_step(cluster, f"{call.name} begins the first reconfiguration")
+        async with harness.paused(PausePoint(cluster, 4), call):
+            log_step(cluster, f"{other.id} adds group A, and removes group C if it has joined")
+            await harness.change(other, "join", "A")
+            if "C" in harness.config.groups:
+                await harness.change(other, "leave", "C")
+                harness.groups.replace_server("C")
+        await harness.await_return(call, requirement=req.LATE_RETURNS)
+    for name in cases(cluster, _METHODS):
+        for sequel in cases(cluster, _SEQUELS):
+            for point in pause_points(cluster, limit=12):
+                await _overtake(harness, late, other, name, sequel, point)
+
+
+@hardening(1)
+@enforces(9)
+@variants(doubtful=_MAYBES)
+async def test_late_mover_redoes_nothing(cluster: Cluster, doubtful: bool) -> None:
+    """In any sequence of pauses, races and shutdowns, each controller makes its change once and returns."""
+    harness = ControllerHarness(cluster, GROUPS)
+    controllers = [await harness.start_controller() for _ in range(3)]
+    await harness.change(controllers[0], "join", "A")
+
+    def new_walk(number: int) -> ControllerWalk:
+        return ControllerWalk(harness, controllers, doubtful, is_hardened=True)
+
+    await run_walks(cluster, new_walk, walks=12, steps=10)
+    with script(cluster):
+        walk = ControllerWalk(harness, controllers, has_maybe=False, is_hardened=True)
         await walk.start(cluster.random)
         await walk.undo_after_lost_race(cluster.random)
         await walk.verify()

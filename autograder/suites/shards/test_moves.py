@@ -15,6 +15,7 @@ from autograder.suites.shards.harness.configs import key_in
 from autograder.suites.shards.harness.deployment import Deployment, deploy
 from autograder.suites.support.groups.group import LOSSY_OPERATION_LIMIT, Group, Workload
 from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.suites.support.operations.symptoms import Symptom, declare_symptoms
 from autograder.suites.support.own_layers.own_group import watch_rsm
 from autograder.suites.support.own_layers.repeats import on_own_layers, uses_own_layers
 from autograder.suites.support.stores.fake_store import unreliable
@@ -28,7 +29,7 @@ _FREEZE_DELAY = 0.1, 0.2
 _DROPPED_REPLIES_LABEL = "each Freeze is delayed, and replies to puts are lost meanwhile"
 _DELAYED_STEPS_LABEL = "each Freeze, Install and Delete is delayed"
 # seconds for an operation on a shard that does not move, including finding it
-_OPERATION_LIMIT = 1.0
+_OPERATION_LIMIT = 10.0
 _OPERATIONS = 50  # operations to run while the reconfiguration is blocked
 _OWN_FAULTS = 8  # for each group
 _INVARIANTS = "What must always hold"
@@ -74,6 +75,7 @@ async def test_other_shards_go_on(cluster: Cluster) -> None:
     await join_initial_groups(deployment, "ABC")
     [clerk], controller = await deployment.clients(1), await deployment.start_controller()
     [server] = deployment.groups["B"].servers
+    declare_symptoms(cluster, {Symptom.OVERDUE: req.UNAFFECTED})
     for name, groups in (("leave", "AB"), ("join", "ABC")):
         before = deployment.config_store.check_groups("AB" if name == "join" else "ABC")
         await deployment.groups["B"].crash(server)

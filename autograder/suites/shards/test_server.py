@@ -1,6 +1,6 @@
 """The student's servers, with the test as their clerk and their shard controller.
 
-Most tests run under every condition of `scripted.CONDITIONS`, such as a restart after each change.
+Most tests run under each of `scripted.conditions`, such as a restart after each change.
 """
 
 from __future__ import annotations
@@ -8,6 +8,7 @@ from __future__ import annotations
 from functools import partial
 
 from autograder.suites.shards import requirements as req
+from autograder.suites.shards.checks.replies import check_reply, check_uncommitted
 from autograder.suites.shards.harness.configs import SHARDS, key_in
 from autograder.suites.shards.harness.scripted import (
     NO_FAULTS,
@@ -24,18 +25,22 @@ from autograder.suites.shards.scenarios.moving_shard import check_late_step, che
 from autograder.suites.shards.scenarios.server_walk import WALKS, Faults, StoreWalk, walk_shards
 from autograder.suites.support.explanations.raft_calls import excerpt
 from autograder.suites.support.groups import scripted_group
-from autograder.suites.support.marks import needs_processes
-from autograder.suites.support.operations.requests import MISMATCH, MISSING, OK, WRONG_GROUP
+from autograder.suites.support.operations.requests import (
+    MISMATCH,
+    MISSING,
+    OK,
+    WRONG_GROUP,
+    Outcome,
+)
 from autograder.suites.support.scenarios.walks import run_walks
 from autograder.suites.support.stores import store_models
-from autograder.testkit import Cluster, cases, enforces, points, variants
+from autograder.testkit import Cluster, Requirement, cases, enforces, hardening, points, variants
 
 _LONG_STRING = 20_000  # characters of a key or a value
 _MAX_SNAPSHOT = 5_000  # limit on a snapshot's characters once the long keys and values are deleted
-_LARGE_VALUE = 400_000  # characters of a value that is large enough to measure in memory
+_BASKETS = {"ann": "tea", "bob": "tea and honey", "cat": "milk", "dan": "bread", "eve": ""}
 _UNUSUAL_STRINGS = *store_models.TEXTS, " a ", "A", "a", "config", "ann"
 _INVARIANTS = "What must always hold"
-_SAME_REPLY = "that was the reply to the original"
 
 
 @points(2)
@@ -77,6 +82,7 @@ async def test_log_says_when_a_shard_leaves(cluster: Cluster) -> None:
     for shard, other in conditions(old, new):
         key, absent, stays = key_in(shard), key_in(shard, "absent"), key_in(other)
         await old.create(shard, other)
+        await old.check(Get(key), MISSING, because="the group has the shard, which is empty")
         freeze = Step("freeze", shard, next(old.clients.configs))
         late = put("bob", key, "late", 2)
         [state] = await commit_together(
@@ -93,25 +99,15 @@ async def test_log_says_when_a_shard_leaves(cluster: Cluster) -> None:
             (put("fay", key, "late", 0), WRONG_GROUP),
             (put("dan", stays, "a", 0), OK),
         )
-        install = Step("install", shard, freeze.config, state)
-        await commit_together(
-            new,
-            (late, WRONG_GROUP),
-            (install, OK),
-            (Get(key), ("early", 2), ("late", 3)),
-            (late, OK),
-            (install, OK),
-            (Get(key), ("late", 3)),
-        )
+        await new.check(late, WRONG_GROUP, because="the group has not installed the shard")
+        await new.install(shard, freeze.config, state)
+        because = "the key had that value at the freeze"
+        await new.check(Get(key), ("early", 2), because=because, wrong_result=req.MOVES_DATA)
+        await new.check(late, OK, because="every earlier attempt got WrongGroup")
         if shard % 4:
             await old.delete(shard, freeze.config)
-        back = next(old.clients.configs)
-        await commit_together(
-            old,
-            (Step("install", shard, back, await new.freeze(shard, back)), OK),
-            (put("ann", key, "back", 3), OK),
-            (Get(key), ("back", 4)),
-        )
+        await new.give(shard, old)
+        await old.write("ann", key, "back", 3)
 
 
 @points(1)
@@ -122,6 +118,13 @@ async def test_only_the_log_knows(cluster: Cluster) -> None:
     So does a put with the wrong version, or for a shard that the log has not installed.
     """
     [group] = await start_groups(cluster, "A")
+    # A server may refuse a request early, because WrongGroup has no effect and the clerk retries.
+    await _send_without_committing(group, *RETRYABLE, WRONG_GROUP)
+
+
+async def _send_without_committing(group: ShardGroup, *errors: Outcome) -> None:
+    """Send requests to a follower and to a leader that loses them. Each must end with one of `errors`."""
+    cluster = group.cluster
     follower, key, absent = await group.follower(), key_in(5), key_in(6)
     await group.create(5)
     await _create_among_rejections(group, key, absent)
@@ -136,14 +139,13 @@ async def test_only_the_log_knows(cluster: Cluster) -> None:
         for operation in cases(cluster, operations):
             if informed:
                 await group.catch_up(follower)
-            await group.request(follower, operation).expect(
-                *RETRYABLE, because="that server is not the leader"
-            )
+            request = group.request(follower, operation)
+            await check_uncommitted(request, *errors, because="that server is not the leader")
             request = await group.send(operation)
             await group.elect(group.leader, no_op=False)
-            await request.expect(*RETRYABLE, because="its entry was never committed")
+            await check_uncommitted(request, *errors, because="its entry was never committed")
             because = f"{request.name} was never committed"
-            await group.check(Get(key), ("a", 1), because=because)
+            await group.check(Get(key), ("a", 1), because=because, wrong_result=req.RESULT_FROM_LOG)
             await group.check(
                 Get(absent), WRONG_GROUP, because="no install of that shard was committed"
             )
@@ -161,7 +163,7 @@ async def _create_among_rejections(group: ShardGroup, key: str, absent: str) -> 
     await group.reject(put("bob", key, "b", 0), because="the key has version 1")
 
 
-@points(3)
+@points(4)
 @enforces(3)
 async def test_everything_travels(cluster: Cluster) -> None:
     """A shard moves with its values, their versions and the deduplication table.
@@ -169,15 +171,27 @@ async def test_everything_travels(cluster: Cluster) -> None:
     The table keeps a client's reply even after half an hour and many other clients.
     """
     old, new = await start_groups(cluster, "A", "B")
-    for shard, _ in conditions(old, new):
+    for shard, _ in conditions(old, new, duplicates_puts=True):
         x, y = key_in(shard), key_in(shard, "other")
         await old.create(shard)
         puts = [await old.write("ann", x, f"v{n}", n) for n in range(3)]
         await old.give(shard, new)
-        await new.check(Get(x), ("v2", 3), because="group A had that value when it froze the shard")
-        await new.check(Get(y), MISSING, because="group A had no such key")
-        await new.check(puts[2], OK, because=_SAME_REPLY)
-        await new.check(Get(x), ("v2", 3), because="only duplicates have arrived since the move")
+        await new.check(
+            Get(x),
+            ("v2", 3),
+            because="group A had that value when it froze the shard",
+            wrong_result=req.MOVES_DATA,
+        )
+        await new.check(
+            Get(y), MISSING, because="group A had no such key", wrong_result=req.MOVES_DATA
+        )
+        await new.check_duplicate(puts[2], OK)
+        await new.check(
+            Get(x),
+            ("v2", 3),
+            because="only duplicates have arrived since the move",
+            wrong_result=req.PUT_ONCE,
+        )
         await new.write("ann", x, "v3", 3)
     old.condition = new.condition = NO_FAULTS
     await check_old_clients(old, new, shard=1)
@@ -189,7 +203,7 @@ async def test_last_answer_is_kept(cluster: Cluster) -> None:
     """A duplicate of a client's last put gets the original reply, whichever shards have moved since."""
     a, b = await start_groups(cluster, "A", "B")
     put = a.clients.put
-    for first, second in conditions(a, b):
+    for first, second in conditions(a, b, duplicates_puts=True):
         x, y = key_in(first), key_in(second)
         await a.create(first)
         await b.create(second)
@@ -200,23 +214,33 @@ async def test_last_answer_is_kept(cluster: Cluster) -> None:
         await b.check(stale, MISMATCH, because="the key has version 1")
         for source, target in ((a, b), (b, a)):  # it carries older puts of both clients
             await source.give(first, target)
-            await b.check(last, OK, because=_SAME_REPLY)
-            await b.check(stale, MISMATCH, because=_SAME_REPLY)
+            await b.check_duplicate(last, OK)
+            await b.check_duplicate(stale, MISMATCH)
         await b.give(second, a)  # A knows older puts of both clients
-        await a.check(last, OK, because=_SAME_REPLY)
-        await a.check(stale, MISMATCH, because=_SAME_REPLY)
+        await a.check_duplicate(last, OK)
+        await a.check_duplicate(stale, MISMATCH)
+        duplicate, new = await a.send(last), await a.send(put("ann", y, "b", 1))
+        await a.finish(duplicate, new)
+        await check_reply(new, OK, because="the key has version 1")
+        because = "ann's new put succeeded while a duplicate of her last one was pending"
+        await a.check(Get(y), ("b", 2), because=because, wrong_result=req.PUT_ONCE)
 
 
 @points(1)
 @enforces(section=_INVARIANTS)
 async def test_any_text_travels(cluster: Cluster) -> None:
-    """Any string, even the empty one, works as a key or a value and is preserved by moves and snapshots.
+    """The keys and values of all twelve shards are preserved by moves and snapshots.
 
     A frozen shard is not served, but it keeps its data until it is deleted.
     """
+    await _move_all_shards(cluster, _BASKETS, req.LATEST_DATA)
+
+
+async def _move_all_shards(
+    cluster: Cluster, values: dict[str, str], requirement: Requirement
+) -> None:
+    """Write these values, move all shards, restart the new group, and read the values there."""
     old, new = await start_groups(cluster, "A", "B")
-    values = dict(zip(_UNUSUAL_STRINGS, reversed(_UNUSUAL_STRINGS), strict=True))
-    values["large"] = "".join(_UNUSUAL_STRINGS) * 500
     for shard in range(SHARDS):
         await old.install(shard, 9)
     for key, value in values.items():
@@ -226,15 +250,10 @@ async def test_any_text_travels(cluster: Cluster) -> None:
         await new.install(shard, 10, await old.freeze(shard, 10))
     await scripted_group.restart_from_snapshot(new)
     for key, value in values.items():
-        with req.ANY_STRING.checking():
-            await new.check(
-                Get(key),
-                (value, 1),
-                because="the key had that value before the move and the restart",
-            )
-            await new.check(
-                new.clients.put("ann", key, "b", 0), MISMATCH, because="the key has version 1"
-            )
+        because = "the key had that value before the move and the restart"
+        await new.check(Get(key), (value, 1), because=because, wrong_result=requirement)
+        stale = new.clients.put("ann", key, "b", 0)
+        await new.check(stale, MISMATCH, because="the key has version 1", wrong_result=requirement)
         await old.check(Get(key), WRONG_GROUP, because="its shard is frozen")
 
 
@@ -250,7 +269,12 @@ async def _move_after_a_snapshot(old: ShardGroup, new: ShardGroup, shard: int, c
     await scripted_group.install_snapshot(old)
     await old.check(Get(key), WRONG_GROUP, because="its shard was frozen before the snapshot")
     await new.install(shard, config, await old.freeze(shard, config))
-    await new.check(Get(key), ("a", 1), because="the key had that value at both freezes")
+    await new.check(
+        Get(key),
+        ("a", 1),
+        because="the key had that value at both freezes",
+        wrong_result=req.KEEPS_FROZEN_DATA,
+    )
 
 
 @points(3)
@@ -258,7 +282,7 @@ async def _move_after_a_snapshot(old: ShardGroup, new: ShardGroup, shard: int, c
 async def test_refused_stays_refused(cluster: Cluster) -> None:
     """A rejected put is never executed, even if a duplicate of it arrives later or at another group."""
     old, new = await start_groups(cluster, "A", "B")
-    for shard, _ in conditions(old, new):
+    for shard, _ in conditions(old, new, duplicates_puts=True):
         key = key_in(shard)
         await old.create(shard)
         rejected, outdated = {}, []
@@ -272,10 +296,15 @@ async def test_refused_stays_refused(cluster: Cluster) -> None:
             if group is new:
                 await old.give(shard, new)
             for put, error in rejected.items():
-                await group.check(put, error, because=_SAME_REPLY)
+                await group.check_duplicate(put, error)
             for put in outdated:  # their clients no longer wait for them, so any reply will do
                 await group.do(put)
-            await group.check(Get(key), ("ann's", 2), because="the other puts were rejected")
+            await group.check(
+                Get(key),
+                ("ann's", 2),
+                because="the other puts were rejected",
+                wrong_result=req.PUT_ONCE,
+            )
 
 
 @points(2)
@@ -284,24 +313,29 @@ async def test_wrong_group_is_no_answer(cluster: Cluster) -> None:
     """A put that got WrongGroup is executed when it is sent again to a group that has the shard."""
     a, b = await start_groups(cluster, "A", "B")
     retried = "every earlier attempt got WrongGroup"
-    for shard, _ in conditions(a, b):
+    for shard, _ in conditions(a, b, duplicates_puts=True):
         key = key_in(shard)
         put = a.clients.put("ann", key, "a", 0)
         await a.check(put, WRONG_GROUP, because="no group has the shard yet")
         await a.create(shard)
-        await a.check(put, OK, because=retried)
+        await a.check(put, OK, because=retried, wrong_result=req.PUT_ONCE)
         config, put = next(a.clients.configs), a.clients.put("ann", key, "b", 1)
         await a.freeze(shard, config)
         for group in (a, b):
             await group.check(put, WRONG_GROUP, because="the shard is frozen and not installed")
         await b.install(shard, config, await a.freeze(shard, config))
         await a.delete(shard, config)
-        await b.check(put, OK, because=retried)
+        await b.check(put, OK, because=retried, wrong_result=req.PUT_ONCE)
         put = a.clients.put("ann", key, "c", 2)
         await a.check(put, WRONG_GROUP, because="the shard has left")
         await b.give(shard, a)
-        await a.check(put, OK, because=retried)
-        await a.check(Get(key), ("c", 3), because="three puts of that key have succeeded")
+        await a.check(put, OK, because=retried, wrong_result=req.PUT_ONCE)
+        await a.check(
+            Get(key),
+            ("c", 3),
+            because="three puts of that key have succeeded",
+            wrong_result=req.PUT_ONCE,
+        )
 
 
 @points(3)
@@ -313,18 +347,38 @@ async def test_steps_are_repeated(cluster: Cluster) -> None:
         key, config = key_in(shard), await old.create(shard)
         await old.write("ann", key, "a", 0)
         await old.install(shard, config)
-        await old.check(Get(key), ("a", 1), because="the second install was a duplicate")
+        await old.check(
+            Get(key),
+            ("a", 1),
+            because="the second install was a duplicate",
+            wrong_result=req.IGNORES_OLD_STEP,
+        )
         config = next(old.clients.configs)
         first = await old.freeze(shard, config)
         await new.install(shard, config, await old.freeze(shard, config))
-        await new.check(Get(key), ("a", 1), because="the key had that value at both freezes")
+        await new.check(
+            Get(key),
+            ("a", 1),
+            because="the key had that value at both freezes",
+            wrong_result=req.KEEPS_FROZEN_DATA,
+        )
         await new.write("bob", key, "b", 1)
         await new.install(shard, config, first)
-        await new.check(Get(key), ("b", 2), because="the second install was a duplicate")
+        await new.check(
+            Get(key),
+            ("b", 2),
+            because="the second install was a duplicate",
+            wrong_result=req.IGNORES_OLD_STEP,
+        )
         for _ in range(2):
             await old.delete(shard, config)
         await new.install(shard, config, await old.freeze(shard, config))
-        await new.check(Get(key), ("b", 2), because="the third install was a duplicate")
+        await new.check(
+            Get(key),
+            ("b", 2),
+            because="the third install was a duplicate",
+            wrong_result=req.IGNORES_OLD_STEP,
+        )
 
 
 @points(3)
@@ -349,14 +403,17 @@ async def test_late_steps(cluster: Cluster) -> None:
             await check_late_step(a, b, step, ("c", 3), because)
         await b.install(shard, left, await a.freeze(shard, left))
         await b.check(
-            Get(key), WRONG_GROUP, because=f"the install for configuration {left} was late"
+            Get(key),
+            WRONG_GROUP,
+            because=f"the install for configuration {left} was late",
+            wrong_result=req.IGNORES_OLD_STEP,
         )
         config = next(a.clients.configs)
         await a.freeze(shard, config)
         await a.delete(shard, left)
         await b.install(shard, config, await a.freeze(shard, config))
         because = f"group A froze the shard for configuration {config}, and the delete for {left} was late"
-        await b.check(Get(key), ("c", 3), because=because)
+        await b.check(Get(key), ("c", 3), because=because, wrong_result=req.KEEPS_FROZEN_DATA)
 
 
 @points(3)
@@ -410,39 +467,6 @@ async def _check_snapshot_size(group: ShardGroup) -> None:
         )
 
 
-@points(1)
-@enforces(5)
-@needs_processes
-async def test_memory_is_freed(cluster: Cluster) -> None:
-    """Deleted keys and values take no space in the memory of a leader or of a former leader."""
-    [group] = await start_groups(cluster, "A")
-    sizes = {server: list[int]() for server in (group.leader, await group.follower())}
-    for shard in range(SHARDS):
-        await group.create(shard)
-        await group.write("ann", key_in(shard, _LARGE_VALUE * "k"), "a", 0)
-        await group.write("ann", key_in(shard), _LARGE_VALUE * "a", 0)
-        await group.do(Get(key_in(shard)))
-        away, back, gone = (next(group.clients.configs) for _ in range(3))
-        state = await group.freeze(shard, away)
-        await scripted_group.fail_over(group)
-        await group.delete(shard, away)
-        await group.install(shard, back, state)
-        await group.freeze(shard, gone)
-        await group.delete(shard, gone)
-        await group.install(shard, back, state)  # a late duplicate
-        await scripted_group.install_snapshot(group)  # so the first leader never applies a delete
-        for server, history in sizes.items():
-            history.append(cluster.memory(server.member))
-    for server, history in sizes.items():
-        kept, deleted = history[-1] - history[0], (SHARDS - 1) * _LARGE_VALUE
-        req.FREES_SPACE.check(
-            kept <= deleted / 2,
-            f"{server.id}'s memory grew by {kept:,} bytes while its group stored and deleted keys "
-            f"and values of {2 * deleted:,} bytes; expected at most {deleted // 2:,}",
-            at_fault=server.id,
-        )
-
-
 @points(3)
 @enforces(3, 4)
 async def test_snapshot_holds_all(cluster: Cluster) -> None:
@@ -457,17 +481,18 @@ async def test_snapshot_holds_all(cluster: Cluster) -> None:
     for _ in range(2):  # the second snapshot is of restored state
         await scripted_group.restart_from_snapshot(group)
     await group.check(Get(here), ("a", 1), because="the key had that value before the restart")
-    await group.check(last, OK, because=_SAME_REPLY)
+    await group.check_duplicate(last, OK)
     for shard, key in ((2, frozen), (3, gone)):
         await group.check(Get(key), WRONG_GROUP, because="its shard was frozen before the restart")
         await group.install(shard, 1)
         because = "the shard was frozen for configuration 4, and the install for 1 was late"
-        await group.check(Get(key), WRONG_GROUP, because=because)
+        await group.check(Get(key), WRONG_GROUP, because=because, wrong_result=req.IGNORES_OLD_STEP)
     await group.install(2, 5, await group.freeze(2, 4))
     await group.check(
         Get(frozen),
         ("a", 1),
         because="the key had that value when its shard was frozen and reinstalled",
+        wrong_result=req.KEEPS_FROZEN_DATA,
     )
 
 
@@ -491,3 +516,27 @@ async def test_snapshot_replaces_all(cluster: Cluster) -> None:
     for key in (gone, frozen):
         await group.check(Get(key), WRONG_GROUP, because="the shard had left before the snapshot")
     await group.check(Get(new), ("b", 1), because="the key had that value before the snapshot")
+
+
+@hardening(1)
+@enforces(3)
+async def test_unusual_strings_travel(cluster: Cluster) -> None:
+    """Any string, even the empty one, works as a key or a value and survives moves and snapshots."""
+    values = dict(zip(_UNUSUAL_STRINGS, reversed(_UNUSUAL_STRINGS), strict=True))
+    values["large"] = "".join(_UNUSUAL_STRINGS) * 500
+    await _move_all_shards(cluster, values, req.ANY_STRING)
+
+
+@hardening(1)
+@enforces(2)
+async def test_no_early_refusal(cluster: Cluster) -> None:
+    """A server replies with WrongGroup only if the group lacks the shard at that point in the log."""
+    [group] = await start_groups(cluster, "A")
+    await _send_without_committing(group, *RETRYABLE)
+    key = key_in(7)
+    await commit_together(
+        group,
+        (Step("install", 7, next(group.clients.configs), ""),),
+        (group.clients.put("ann", key, "a", 0), OK),
+        (Get(key), ("a", 1)),
+    )

@@ -28,27 +28,17 @@ DEVIATIONS = {
     "no Delete": (
         stored("shards/never_deleted"),
         "groups_join_and_leave",
-        "no_step_is_left_out work_is_finished who_writes_first done_is_done",
+        "no_step_is_left_out work_is_finished who_writes_first",
     ),
     "no Delete after a timeout": (
         stored("shards/delete_is_tried_once"),
         "no_step_is_left_out",
         "work_is_finished",
     ),
-    "extra configuration reads": (
-        stored("shards/looks_each_time"),
-        "each_key_has_its_group",
-        "clerk_follows_a_shard dead_group_is_left",
-    ),
-    "WrongGroup without the log": (
-        stored("shards/follower_says_wrong_group"),
-        "only_the_log_knows",
-        "refused_stays_refused wrong_group_is_no_answer late_steps",
-    ),
     "a needless Maybe": (
         stored("shards/maybe_as_in_kv"),
         "put_across_a_move",
-        "dead_group_is_left one_of_two_groups_is_dead groups_are_down",
+        "dead_group_is_left groups_are_down",
     ),
 }
 

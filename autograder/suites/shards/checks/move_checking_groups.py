@@ -10,11 +10,11 @@ import msgspec
 from autograder.base.wording import short
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.checks.deviations import Deviations
-from autograder.suites.shards.harness.configs import SHARDS
+from autograder.suites.shards.harness.configs import KEY, SHARDS, Config
 from autograder.suites.shards.harness.fakes import ConfigStore, FakeGroupsBase
 from autograder.suites.support.operations.endpoints import send_reply
 from autograder.suites.support.stores.fake_store import HandledRequest, ReplyMode
-from autograder.testkit import Cluster, Message
+from autograder.testkit import Cluster, Message, Requirement
 from labs.node.messages import decode_envelope
 
 _decode = msgspec.json.Decoder(dict[str, Any]).decode
@@ -31,7 +31,7 @@ class Move(NamedTuple):
 
 
 class MoveCheckingGroups(FakeGroupsBase):
-    """Fake groups that fail the test at any step that could lose a shard or a client's write.
+    """Fake groups that fail the test at any step or put that could lose a shard or a client's write.
 
     A step is a `Freeze`, an `Install` or a `Delete`. The groups hold no data. They share one record
     of all steps so far, which no real group could have.
@@ -47,9 +47,10 @@ class MoveCheckingGroups(FakeGroupsBase):
         self._states: dict[Move, str] = {}  # the state that each freeze returned
         self._frozen: dict[Move, str] = {}  # the group that has yet to delete the shard
         self._sender = "the test"  # of the request that is being handled
+        self._stored: Config | None = None  # before the put that is being checked
         self.deviations = Deviations()
         self.policy = config_store.store.policy
-        config_store.store.policy = self._check_write
+        config_store.store.policy = self._on_store_request
 
     def owners(self) -> tuple[str, ...]:
         """Return the group that serves each shard, or "" if none does."""
@@ -66,23 +67,54 @@ class MoveCheckingGroups(FakeGroupsBase):
         )
         return next(descriptions, "")
 
-    def _check_write(self, request: HandledRequest) -> ReplyMode:
-        if (
-            request.applied
-            and (current := self._config_store.config)
-            and current.before is None
-            and self.leftover()
-            and (not all(self._owners) or self.deviations.is_failure(req.DELETES))
-        ):
-            self.fail(
-                (req.DELETES if all(self._owners) else req.STEP_ORDER).broken(
-                    f"{request.client} wrote configuration {current.number} without `before` while "
-                    f"{self.leftover()}; expected that write only after the last delete",
-                    at_fault=request.client,
-                    files=req.CONTROLLER_FILES,
+    def _on_store_request(self, handled: HandledRequest) -> ReplyMode:
+        is_write = handled.applied and handled.request.key == KEY
+        if is_write and (new := self._config_store.config):
+            old, self._stored = self._stored, new
+            is_controller = handled.client in self._cluster.members
+            if old and is_controller and (mistake := self._wrong_write(old, new)):
+                requirement, problem = mistake
+                self.fail(
+                    requirement.broken(
+                        f"{handled.client} {problem}",
+                        at_fault=handled.client,
+                        files=req.CONTROLLER_FILES,
+                        rejected=handled.message,
+                    )
                 )
-            )
-        return self.policy(request)
+        return self.policy(handled)
+
+    def _wrong_write(self, old: Config, new: Config) -> tuple[Requirement, str] | None:
+        """Return the requirement that a put of `new` over `old` breaks, and a description."""
+        if (new.number, new.owners) == (old.number, old.owners):
+            return None if new.before else self._early_completion(new)
+        action = f"stored its configuration {new.number} over configuration {old.number}"
+        if (new.before or new).number < old.number:
+            return req.NO_OVERWRITE, f"{action}, which it had not read; expected that put to fail"
+        if old.before and (missing := self._missing_shard(old)):
+            return req.FINISHES_FIRST, f"{action} while {missing}; expected it to finish that first"
+        if new.before and new.number <= old.number:
+            return req.HIGHER_NUMBER, f"{action}; expected a higher number"
+        return None
+
+    def _early_completion(self, config: Config) -> tuple[Requirement, str] | None:
+        action = f"wrote configuration {config.number} without `before`"
+        expected = "expected that write only after the last delete"
+        if missing := self._missing_shard(config):
+            return req.STEP_ORDER, f"{action} while {missing}; {expected}"
+        if self.leftover() and self.deviations.is_failure(req.DELETES):
+            return req.DELETES, f"{action} while {self.leftover()}; {expected}"
+        return None
+
+    def _missing_shard(self, config: Config) -> str:
+        """Describe a shard that has not reached its owner in `config`, or return "" if there is none."""
+        owners = enumerate(zip(config.owners, self._owners, strict=False))
+        descriptions = (
+            f"group {owner} had not installed shard {shard}"
+            for shard, (owner, serving) in owners
+            if owner != serving and owner in config.groups
+        )
+        return next(descriptions, "")
 
     def _receive(self, group: str, message: Message) -> None:
         body = _decode(decode_envelope(message.line).body)

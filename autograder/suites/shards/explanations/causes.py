@@ -1,4 +1,4 @@
-"""The choice of the requirement that a failed request has broken, from the earlier requests."""
+"""The earlier requests that explain a failed one, and the program that they prove to be at fault."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from typing import Any
 
 from autograder.base.wording import format_call
 from autograder.checkers import MAYBE, Operation
-from autograder.cluster.runner.violation import record_of
+from autograder.cluster.runner.violation import explained
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.explanations.config_history import name_with_config
 from autograder.suites.shards.harness.configs import shard_of
 from autograder.suites.shards.harness.groups import BYSTANDER
 from autograder.suites.support.explanations.attempts import describe_attempts
+from autograder.suites.support.explanations.causes import cites
 from autograder.suites.support.explanations.exchanges import Exchange, find_exchange, read_exchanges
 from autograder.suites.support.explanations.raft_calls import describe_restore, excerpt
 from autograder.suites.support.operations.requests import (
     DEPOSED,
     MISMATCH,
-    MISSING,
     UNAVAILABLE,
     WRONG_GROUP,
     RequestFailed,
@@ -28,7 +28,7 @@ from autograder.suites.support.operations.requests import (
     is_result,
 )
 from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
-from autograder.testkit import Cluster, Event, Requirement, Violation
+from autograder.testkit import Cluster, Event, Violation
 
 _STEPS = "freeze", "install", "delete"
 _MAX_CHANGES = 4  # that a failure lists
@@ -51,16 +51,14 @@ def _contents(exchange: Exchange) -> dict[str, Any]:
 
 
 def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
-    """Cite a requirement for a request that the test has sent to a scripted group."""
+    """Add the earlier changes of its shard to the failure of a request to a scripted group."""
     if not isinstance(error, RequestFailed) or (route := error.request.route) is None:
         return None
     exchanges = read_exchanges(cluster)
     if (exchange := find_exchange(exchanges, route)) is None:
-        requirement = req.LINEARIZABLE if is_result(error.outcome) else req.COMPLETES
-        return requirement.broken(str(error), at_fault=route.server)
+        return explained(error, str(error), at_fault=route.server)
     shard = _shard(exchange)
     earlier = [e for e in exchanges if e.arrived < exchange.arrived and _shard(e) == shard]
-    requirement = _server_requirement(error, exchange, earlier)
     preceding = _describe_changes(exchange, earlier)
     message = f"{error}{preceding}"
     answered, events = _answered(earlier), cluster.trace.events
@@ -71,16 +69,17 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     if earlier and earlier[0].arrived < exchange.restored:
         message = f"{error}\n{describe_restore(cluster, exchange)}{preceding}"
         position = exchange.restored
-    elif moves and requirement.rule in (req.CONTENTS, req.NO_LOSS, req.LINEARIZABILITY):
+    elif moves and is_result(error.outcome) and WRONG_GROUP not in error.allowed:
         state = excerpt(moves[-1].request.body["state"], exchange.key, route.client)
         message += f"\nThe state from the Freeze, which {_group(moves[-1])} installed: {state}"
         changes = [each for each in old if each.request.type != "freeze"]
         position = (changes or moves)[-1].replied
-    elif old and requirement in (req.KEEPS_SERVING, req.IGNORES_OLD_STEP):
+    elif old and cites(error, req.KEEPS_SERVING, req.IGNORES_OLD_STEP):
         position = old[-1].replied
-    elif requirement is req.SERVES and recent:
+    elif recent and cites(error, req.SERVES):
         position = recent[-1].replied
-    return requirement.broken(
+    return explained(
+        error,
         message,
         at_fault=events[position].node if exchange.reply else route.server,
         moment=events[position].now if exchange.reply else None,
@@ -117,57 +116,6 @@ def _answered(exchanges: list[Exchange]) -> list[Exchange]:
     return [each for each in exchanges if each.reply.get("code") not in (UNAVAILABLE, DEPOSED)]
 
 
-def _server_requirement(
-    error: RequestFailed, exchange: Exchange, earlier: list[Exchange]
-) -> Requirement:
-    """Choose the requirement for a failed request. `earlier` has the requests for the same shard."""
-    has_result = is_result(error.outcome)
-    if not exchange.at_leader or exchange.was_deposed:
-        return req.RESULT_FROM_LOG if has_result else req.ERROR_FROM_LOG
-    if exchange.request.type in _STEPS:
-        return req.ACKNOWLEDGES_OLD if _is_old(exchange, earlier) else req.ACKNOWLEDGES
-    if has_result and exchange.request.type == "get" and not exchange.places("submitted"):
-        return req.RESULT_FROM_LOG
-    answered = _answered(earlier)
-    recent = _since_last_get(exchange, answered)
-    own = [each for each in recent if _group(each) == _group(exchange)]
-    old = own[-1].request.type if own and _is_old(own[-1], answered) else ""
-    if error.outcome == WRONG_GROUP:
-        return req.KEEPS_SERVING if old in ("freeze", "delete") else req.SERVES
-    if not has_result:
-        return req.REPLIES
-    if error.allowed == (WRONG_GROUP,):
-        # Until the group has let go of the shard, the bug may as well be in the freeze.
-        had_left = any(
-            each.request.type == "delete" or each.reply.get("code") == WRONG_GROUP
-            for each in answered
-            if _group(each) == _group(exchange)
-        )
-        return req.IGNORES_OLD_STEP if old == "install" and had_left else req.REFUSES
-    return _wrong_data(error, exchange, answered, recent)
-
-
-def _wrong_data(
-    error: RequestFailed, exchange: Exchange, earlier: list[Exchange], recent: list[Exchange]
-) -> Requirement:
-    """Choose the requirement for a wrong result by the events since the key was last seen intact."""
-    if _is_retry(exchange, [each for each in earlier if each.reply.get("code") != WRONG_GROUP]):
-        return req.PUT_ONCE
-    is_other_error = {error.outcome, *error.allowed} == {MISSING, MISMATCH}
-    if record_of(error):
-        return req.RIGHT_REJECTION if is_other_error else req.ANY_STRING
-    installs = (e for e in recent if e.request.type == "install" and not _is_old(e, earlier))
-    has_moved = any(installs) and any(each.request.type == "freeze" for each in earlier)
-    has_retry = any(_is_retry(each, earlier) for each in recent)
-    if any(_is_old(each, earlier) for each in recent):
-        if has_retry or exchange.request.type == "put":
-            return req.LATEST_DATA
-        return req.KEEPS_FROZEN_DATA if has_moved else req.IGNORES_OLD_STEP
-    if has_moved or has_retry:
-        return req.MOVES_DATA if has_moved else req.PUT_ONCE
-    return req.RIGHT_REJECTION if is_other_error else req.STORE_RESULT
-
-
 def _since_last_get(exchange: Exchange, earlier: list[Exchange]) -> list[Exchange]:
     """Return the changes since the last checked get that had returned a result for the same key."""
     checked = (each for each in earlier if each.request.src != BYSTANDER)
@@ -199,22 +147,14 @@ def _is_old(step: Exchange, others: list[Exchange]) -> bool:
 
 
 def diagnose_clerk(cluster: Cluster, error: Exception) -> Violation | None:
-    """Cite a requirement for an operation of a clerk whose groups are fakes."""
+    """List the attempts of a failed operation of a clerk whose groups are fakes."""
     if not isinstance(error, RequestFailed):
         return None
     [operation] = error.evidence
-    if error.outcome is None:
-        requirement = req.FINDS_SHARD
-    elif not (is_result(error.outcome) and error.allowed):
-        requirement = req.KEEPS_TRYING
-    else:
-        requirement = req.RETURNS_REPLY
-        if renumbered := _renumbered(cluster, [operation], error):
-            return renumbered
+    if cites(error, req.RETURNS_REPLY) and (renumbered := _renumbered(cluster, [operation], error)):
+        return renumbered
     message = f"{error}\n{describe_attempts(cluster, operation, name_with_config)}"
-    return requirement.broken(
-        message, error.evidence, at_fault=operation.client, moment=operation.returned
-    )
+    return explained(error, message, at_fault=operation.client, moment=operation.returned)
 
 
 def _renumbered(
@@ -234,9 +174,7 @@ def _renumbered(
             if before.now >= operation.invoked and first != second:
                 clerk = operation.client
                 message = f"{error}\n{clerk} sent {operation} as {first}, and again as {second}."
-                return req.SAME_NUMBER.broken(
-                    message, error.evidence, at_fault=clerk, rejected=[retry, before]
-                )
+                return explained(error, message, at_fault=clerk, rejected=[retry, before])
     return None
 
 
@@ -244,31 +182,28 @@ def _renumbered(
 
 
 def diagnose_store(cluster: Cluster, error: Exception) -> Violation | None:
-    """Cite a requirement for a client's operation, and blame a program if the trace proves its fault."""
+    """Blame a program for a client's failed operation if the trace proves its fault."""
     if not isinstance(error, Violation) or not error.evidence:
         return None
     symptom = error.symptom if isinstance(error, OperationFailed) else None
     operation = error.evidence[0]
     is_retryable = operation.error in (MAYBE, WRONG_GROUP)
     if symptom is Symptom.GAVE_UP or (symptom and is_retryable):
-        return req.KEEPS_TRYING.broken(str(error), error.evidence, at_fault=operation.client)
-    if symptom is Symptom.TOO_MANY_REQUESTS:
-        return req.CLERK_RATE.broken(str(error), error.evidence)
-    if symptom is Symptom.WRONG_REJECTION:
-        return req.RIGHT_REJECTION.broken(str(error), error.evidence)
+        return explained(error, str(error), at_fault=operation.client)
+    if symptom in (Symptom.TOO_MANY_REQUESTS, Symptom.WRONG_REJECTION):
+        return None
     if symptom in (Symptom.OVERDUE, Symptom.UNDOCUMENTED_ERROR):
-        return _wrong_owner(cluster, error, req.SERVES) or req.COMPLETES.broken(
-            f"{error}\n{describe_attempts(cluster, operation, name_with_config)}", error.evidence
-        )
+        attempts = describe_attempts(cluster, operation, name_with_config)
+        cause = _wrong_owner(cluster, error, must_serve=True)
+        return cause or explained(error, f"{error}\n{attempts}")
     rejected = (
         e for e in cluster.history if e.error == MISMATCH and e.args[0] == operation.args[0]
     )
-    cause = _renumbered(cluster, rejected, error) or _wrong_owner(cluster, error, req.REFUSES)
-    return cause or req.LINEARIZABLE.broken(str(error), error.evidence)
+    return _renumbered(cluster, rejected, error) or _wrong_owner(cluster, error, must_serve=False)
 
 
-def _wrong_owner(cluster: Cluster, error: Violation, requirement: Requirement) -> Violation | None:
-    """Blame a server that has broken `SERVES` or `REFUSES` for the shard of the failed operation."""
+def _wrong_owner(cluster: Cluster, error: Violation, must_serve: bool) -> Violation | None:
+    """Blame a server that refused the failed operation's shard if `must_serve`, or else served it."""
     shard = shard_of(error.evidence[0].args[0])
     exchanges = [each for each in read_exchanges(cluster) if _shard(each) == shard]
     steps = [
@@ -276,18 +211,17 @@ def _wrong_owner(cluster: Cluster, error: Violation, requirement: Requirement) -
         for e in exchanges
         if e.request.type in _STEPS and isinstance(e.request.body.get("config"), int)
     ]
-    must_serve = requirement is req.SERVES
     for exchange in exchanges:
         is_read = exchange.request.type == "get" and exchange.has_result
         is_suspect = exchange.reply.get("code") == WRONG_GROUP if must_serve else is_read
         step = _last_step(exchange, steps) if is_suspect and exchange.key is not None else None
         if step and step.request.type == ("install" if must_serve else "freeze"):
             server, now = exchange.request.dest, cluster.trace.events[exchange.replied].now / 1e6
-            return requirement.broken(
+            return explained(
+                error,
                 f"{error}\nAt {now:.3f} s, {server} {'replied WrongGroup for' if must_serve else 'served'} "
                 f"shard {shard}, although its group had acknowledged the {step.request.type} for "
                 f"configuration {step.request.body['config']} and knew of no later configuration.",
-                error.evidence,
                 at_fault=server,
                 rejected=exchange.response(cluster),
             )

@@ -9,21 +9,23 @@ from typing import Any
 import msgspec
 
 from autograder.cluster.runner.ending import failure_message
-from autograder.cluster.runner.violation import mistake_then_symptom, record_of
+from autograder.cluster.runner.violation import explained, mistake_then_symptom, record_of
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.checks.assignments import stored_configs
 from autograder.suites.shards.harness.configs import SHARDS, Config
 from autograder.suites.support.explanations.attempts import message_name
+from autograder.suites.support.explanations.causes import cites
 from autograder.suites.support.operations.requests import RequestFailed
 from autograder.suites.support.stores.fake_store import FakeStore, HandledRequest
-from autograder.testkit import Cluster, Kind, NodeFault, Requirement, Violation
+from autograder.testkit import Cluster, Kind, NodeFault, Violation
 
 _Step = tuple[str, int, int]  # a request's type, shard and configuration number
+_CHECKS_OF_PUTS = req.NO_OVERWRITE, req.FINISHES_FIRST, req.HIGHER_NUMBER, req.STEP_ORDER
 
 
 def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -> Violation | None:
     """Report the first put of an invalid configuration, over a later one, or before a move's end."""
-    if isinstance(error, NodeFault):
+    if isinstance(error, NodeFault) or cites(error, *_CHECKS_OF_PUTS):
         return None
     if invalid := _find_invalid(cluster, store, error):
         return invalid
@@ -37,14 +39,13 @@ def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -
             continue
         action = f"stored its configuration {new.number} over configuration {old.number}"
         if is_takeover and (new.before or new).number < old.number:
-            requirement, problem = req.NO_OVERWRITE, f"{action}, which it had not built on"
+            problem = f"{action}, which it had not built on"
         elif step := _missing_step(acknowledged, old, put.now):
-            requirement = req.FINISHES_FIRST if is_takeover else req.STEP_ORDER
             action = action if is_takeover else f"removed `before` from configuration {old.number}"
             problem = f"{action}, although no group had acknowledged its {step}"
         else:
             continue
-        return _blame(requirement, put, problem, error)
+        return _blame(put, problem, error)
     return None
 
 
@@ -57,21 +58,25 @@ def _find_invalid(cluster: Cluster, store: FakeStore, error: Exception) -> Viola
         has_idle_group = is_stall and len({*new.owners}) < min(len(new.groups), SHARDS)
         if len(new.owners) != SHARDS or {*new.owners} - {*new.groups} or has_idle_group:
             problem = f"stored the owners {new.owners} for the groups {[*new.groups]}"
-            return _blame(req.BALANCED, put, problem, error)
+            return _blame(put, problem, error, req.ASSIGNMENT_FILES)
         if new.number in used and new.number <= new.before.number:
             problem = f"began a second reconfiguration with the number {new.number}"
-            return _blame(req.HIGHER_NUMBER, put, problem, error)
+            return _blame(put, problem, error)
         used.add(new.number)
     return None
 
 
 def _blame(
-    requirement: Requirement, put: HandledRequest, problem: str, error: Exception
+    put: HandledRequest,
+    problem: str,
+    error: Exception,
+    files: tuple[str, ...] = req.CONTROLLER_FILES,
 ) -> Violation:
-    return requirement.broken(
+    return explained(
+        error,
         mistake_then_symptom(f"at {put.now:.3f} s, {put.client} {problem}", failure_message(error)),
         at_fault=put.client,
-        files=req.ASSIGNMENT_FILES if requirement is req.BALANCED else req.CONTROLLER_FILES,
+        files=files,
         moment=round(put.now * 1e6),
         rejected=put.message,
     )

@@ -1,4 +1,4 @@
-"""The requirement and the evidence for a shard controller's failed call."""
+"""The evidence for a shard controller's failed call."""
 
 from __future__ import annotations
 
@@ -11,37 +11,10 @@ from autograder.cluster.runner.ending import failure_message
 from autograder.cluster.runner.violation import record_of, with_rejected
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.explanations.config_history import name_with_config
-from autograder.suites.shards.harness.fakes import ConfigStore, FakeGroupsBase
 from autograder.suites.support.explanations.attempts import describe_attempts
 from autograder.suites.support.explanations.causes import cites
-from autograder.suites.support.operations.requests import OK, Request, RequestFailed
+from autograder.suites.support.operations.requests import Request, RequestFailed
 from autograder.testkit import Cluster, Event, Violation
-
-
-def diagnose_call(
-    cluster: Cluster,
-    calls: Mapping[Request, Operation],
-    groups: FakeGroupsBase,
-    config_store: ConfigStore,
-    error: Exception,
-) -> Violation | None:
-    """Cite a requirement for a `join`, `leave` or `finish` that has not ended as expected."""
-    if not isinstance(error, RequestFailed):
-        return None
-    call = calls[error.request]
-    is_blocked = groups.silent or cluster.now - groups.last_ignored < 2
-    if error.outcome is None and config_store.is_contended and is_blocked:
-        requirement = req.LATE_RETURNS
-    elif call.name == "finish":
-        requirement = req.FINISHES
-    else:
-        requirement = req.AWAITS_SHARDS if error.outcome == OK else req.RETURNS
-    return requirement.broken(
-        str(error),
-        at_fault=call.node,
-        files=req.CONTROLLER_FILES,
-        rejected=_ask_event(cluster, call),
-    )
 
 
 def add_requests(
@@ -57,7 +30,8 @@ def add_requests(
         return None
     requests = describe_attempts(cluster, call, name_with_config)
     record = replace(record, files=record.files or req.CONTROLLER_FILES)
-    if cites(error, req.MAKES_CHANGE, req.CHANGES_ONCE, req.AWAITS_SHARDS):
+    is_wrong_return = cites(error, req.MAKES_CHANGE, req.KEEPS_ALL_CHANGES, req.AWAITS_SHARDS)
+    if is_wrong_return or isinstance(error, RequestFailed):
         record = with_rejected(record, _ask_event(cluster, call))
     return Violation(f"{failure_message(error)}\n{requests}").with_record(record)
 

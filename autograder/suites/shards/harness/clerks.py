@@ -19,14 +19,16 @@ from autograder.suites.shards.harness.configs import SHARDS, Config, key_in, sha
 from autograder.suites.shards.harness.fakes import ConfigStore, FakeGroups
 from autograder.suites.support.clerks.versioned_clerk import is_harmless_maybe
 from autograder.suites.support.groups.scripted_group import skip_time
-from autograder.suites.support.operations.rates import BURST_FACTOR
 from autograder.suites.support.operations.requests import Outcome, Request, RequestFailed, invoke
-from autograder.testkit import Cluster, Session, verify_at_end
+from autograder.suites.support.operations.symptoms import Symptom, declare_symptoms
+from autograder.testkit import Cluster, Requirement, Session, verify_at_end
 
 _CLIENT = f"{SUITES}/shards/apps/users.py:Client"
+# Only hardening tests have these two limits. Other tests add `_MARGIN`.
 FIND_LIMIT = 1.0  # seconds for an operation if the shard can be found
 FAILOVER_LIMIT = 3.0  # seconds for an operation if one of two groups is down
-_MAX_RATE = 100  # limit on the requests per second for one operation
+_MARGIN = 10.0  # seconds
+_MAX_RATE = 250  # requests per second for one operation; only a busy loop sends more
 LONG_WAIT = 25.0  # seconds for which a shard is unavailable
 _PAUSE_TIME = 600  # further seconds, which pass while the clerk is paused
 IN_FLIGHT = 0.01  # seconds after which all requests of a finished operation have arrived
@@ -44,9 +46,16 @@ class OperationKind(NamedTuple):
 
 
 class ClerkHarness:
-    """Three fake groups, the configuration store and the student's clerks."""
+    """Three fake groups, the configuration store and the student's clerks.
 
-    def __init__(self, cluster: Cluster, config_store: ConfigStore, clerks: list[Session]) -> None:
+    Attributes:
+        is_hardened: Whether the time limits are tight, and apply during a reconfiguration too.
+    """
+
+    def __init__(
+        self, cluster: Cluster, config_store: ConfigStore, clerks: list[Session], is_hardened: bool
+    ) -> None:
+        self.is_hardened = is_hardened
         self.cluster, self.config_store, self.groups = cluster, config_store, FakeGroups(cluster)
         self._sessions, self.clerks = clerks, iter(clerks)
         self.clerk = next(self.clerks)
@@ -94,22 +103,26 @@ class ClerkHarness:
     async def end(
         self, operation: Request, kind: OperationKind, seconds: float = FIND_LIMIT
     ) -> None:
-        """Wait up to `seconds` for an operation, which must end with `kind.outcome`."""
+        """Wait for an operation, which must end with `kind.outcome` within `seconds` and the margin."""
         owner = self.groups.owners[shard_of(self.key)]
         because = owner and f"group {owner} has the shard"
         try:
-            await operation.expect(kind.outcome, because=because, within=seconds)
+            await operation.expect(kind.outcome, because=because, within=self._with_margin(seconds))
         except RequestFailed:
             is_harmless = is_harmless_maybe(self.cluster, self.clerk.last)
             if not is_harmless or self.deviations.is_failure(req.KEEPS_TRYING):
                 raise
+
+    def _with_margin(self, seconds: float) -> float:
+        return seconds if self.is_hardened else seconds + _MARGIN
 
     async def lose_replies(self, operation: Request, within: float, seconds: float = 0) -> None:
         """Drop the reply of the group that executes an operation, and its replies for `seconds` more."""
         servers = self.groups.servers[self.groups.owners[shard_of(self.key)]]
         with self.cluster.network.hold(lambda reply: reply.src in servers) as hold:
             with req.FINDS_SHARD.checking(at_fault=self.clerk.id):
-                await hold.wait(within, f"{operation.name} reaches the group that has its shard")
+                arrival = f"{operation.name} reaches the group that has its shard"
+                await hold.wait(self._with_margin(within), arrival)
             self.cluster.injected(f"the reply to {operation.name} is lost")
             await asyncio.sleep(seconds)
 
@@ -149,7 +162,7 @@ class ClerkHarness:
         earlier, first = self.groups.requests, len(self.cluster.trace.events)
         await asyncio.sleep(seconds)
         sent = max(self.groups.requests - earlier, self._config_reads(first))
-        if sent > _MAX_RATE * max(seconds, BURST_FACTOR):
+        if sent > _MAX_RATE * seconds:
             raise operation.failure(
                 f"sent {sent} requests in {seconds:g} s; expected at most {_MAX_RATE} per second",
                 req.CLERK_RATE,
@@ -190,12 +203,31 @@ class ClerkHarness:
         await self.config_store.write(self.groups.config(config.number))
 
 
-async def start(cluster: Cluster, *, configured: bool = True) -> ClerkHarness:
-    """Start clerks, and give each of three groups four shards."""
+async def start(
+    cluster: Cluster, *, configured: bool = True, hardening: Requirement | None = None
+) -> ClerkHarness:
+    """Start clerks, and give each of three groups four shards.
+
+    Args:
+        cluster: The cluster.
+        configured: Whether the groups have joined.
+        hardening: In a hardening test, the requirement that a clerk breaks if it is late or gives up.
+    """
+    keeps_trying = hardening or req.KEEPS_TRYING
+    symptoms = {
+        Symptom.OVERDUE: hardening or req.FINDS_SHARD,
+        Symptom.GAVE_UP: keeps_trying,
+        Symptom.UNDOCUMENTED_ERROR: keeps_trying,
+        Symptom.PREMATURE_RESULT: keeps_trying,
+        Symptom.NEEDLESS_MAYBE: req.KEEPS_TRYING,
+        Symptom.WRONG_REJECTION: req.RIGHT_REJECTION,
+        Symptom.WRONG_VALUE: req.RETURNS_REPLY,
+    }
+    declare_symptoms(cluster, symptoms)
     cluster.trace.diagnoses.append(partial(diagnose_clerk, cluster))
     config_store = ConfigStore(cluster)
     clerks = await cluster.clients(_CLERKS, _CLIENT, processes=1, store=config_store.store.id)
-    harness = ClerkHarness(cluster, config_store, clerks)
+    harness = ClerkHarness(cluster, config_store, clerks, is_hardened=hardening is not None)
     if configured:
         harness.groups.owners = [*"ABC"] * (SHARDS // 3)
         await config_store.write(harness.groups.config(1))

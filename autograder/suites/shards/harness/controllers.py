@@ -18,17 +18,18 @@ from autograder.cluster.runner.violation import add_rejected
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.checks.assignments import Change, stored_configs
 from autograder.suites.shards.checks.move_checking_groups import MoveCheckingGroups
-from autograder.suites.shards.explanations.controller_calls import add_requests, diagnose_call
+from autograder.suites.shards.explanations.controller_calls import add_requests
 from autograder.suites.shards.harness.configs import SHARDS, Config
 from autograder.suites.shards.harness.fakes import ConfigStore
 from autograder.suites.shards.harness.spreader import random_changes
 from autograder.suites.support.operations.requests import OK, Request
 from autograder.suites.support.scenarios.pauses import PausePoint
 from autograder.suites.support.scenarios.scripts import log_step
-from autograder.testkit import Cluster, Event, Member, Message, verify_at_end
+from autograder.testkit import Cluster, Event, Member, Message, Requirement, verify_at_end
 
 _ADMINISTRATOR = f"{SUITES}/shards/apps/users.py:Administrator"
-CHANGE_LIMIT = 5.0  # seconds for a reconfiguration if all groups reply
+CHANGE_LIMIT = 30.0  # seconds for a reconfiguration if all groups reply
+_FINAL_WAIT = 5.0  # seconds in which a task that a controller has left behind would act
 STEPS = "freeze", "install", "delete"
 _IN_FLIGHT = 0.002  # seconds after which all messages of a paused controller have arrived
 
@@ -41,10 +42,7 @@ class ControllerHarness:
         self.config_store = ConfigStore(cluster)
         self.groups = MoveCheckingGroups(cluster, self.config_store, names)
         self._calls: dict[Request, Operation] = {}
-        cluster.trace.diagnoses += [
-            partial(diagnose_call, cluster, self._calls, self.groups, self.config_store),
-            partial(add_requests, cluster, self._calls),
-        ]
+        cluster.trace.diagnoses.append(partial(add_requests, cluster, self._calls))
         self.deviations = self.groups.deviations
         self._balanced = 0  # the number of the last configuration whose balance was checked
         self._is_spread_wrong = False
@@ -58,7 +56,7 @@ class ControllerHarness:
     async def _verify(self) -> None:
         """Require that no task which a controller has left behind changes the groups."""
         groups = self.config.groups
-        await asyncio.sleep(CHANGE_LIMIT)
+        await asyncio.sleep(_FINAL_WAIT)
         self.check(groups)
 
     async def start_controller(self, joined: str = "") -> Member:
@@ -83,7 +81,23 @@ class ControllerHarness:
 
     async def change(self, mover: Member, name: str, group: str = "") -> None:
         """Have a controller run a `join`, a `leave` or a `finish`, which must return in time."""
-        await self.begin(mover, name, group).expect(OK, within=CHANGE_LIMIT)
+        await self.await_return(self.begin(mover, name, group))
+
+    async def await_return(
+        self, call: Request, within: float = CHANGE_LIMIT, requirement: Requirement | None = None
+    ) -> None:
+        """Require that a call returns in time and without an error, by default as its method must."""
+        operation = self._calls[call]
+        requirement = requirement or (req.FINISHES if operation.name == "finish" else req.RETURNS)
+        with requirement.checking(at_fault=operation.node, files=req.CONTROLLER_FILES):
+            await call.expect(OK, within=within)
+
+    async def check_waiting(
+        self, call: Request, because: str, requirement: Requirement = req.AWAITS_SHARDS
+    ) -> None:
+        """Require that a call has not ended."""
+        with requirement.checking(at_fault=self._calls[call].node, files=req.CONTROLLER_FILES):
+            await call.expect_pending(because)
 
     def check(self, groups: Collection[str], before: Config | None = None) -> Config:
         """Require a complete configuration of exactly these groups, and return it.
@@ -217,7 +231,7 @@ class ControllerHarness:
         ending = asyncio.ensure_future(call.ends_within(within))
         async with point.paused(node, ending, within, counts):
             if point.message is None:
-                await call.expect(OK, within=within)
+                await self.await_return(call, within)
             await asyncio.sleep(_IN_FLIGHT)
             yield
             self.config_store.is_contended = True

@@ -21,6 +21,7 @@ from autograder.suites.support.groups.fake_log import FAKE_LOG, PATIENT_ASK
 from autograder.suites.support.groups.group import Group, Workload
 from autograder.suites.support.operations.requests import WRONG_GROUP
 from autograder.suites.support.operations.stalls import end_after_stall
+from autograder.suites.support.operations.symptoms import Symptom, declare_symptoms
 from autograder.suites.support.own_layers.own_group import OWN_LOG, start_own_group
 from autograder.suites.support.own_layers.repeats import uses_own_layers
 from autograder.suites.support.stores.fake_store import Policy, no_faults
@@ -43,6 +44,17 @@ _FAULTY_TIME = 100.0  # seconds of a reconfiguration after which the random faul
 _BUSY_TIME = 10.0  # seconds of a reconfiguration after which clients pause and the store is slow
 _STALL_TIME = 2.0  # seconds of an operation after which each WrongGroup is delayed
 _REFUSAL_DELAY = 0.2  # seconds; less than the timeout of an attempt of `ask`
+STORE_SYMPTOMS = {
+    Symptom.OVERDUE: req.COMPLETES,
+    Symptom.UNDOCUMENTED_ERROR: req.COMPLETES,
+    Symptom.GAVE_UP: req.KEEPS_TRYING,
+    Symptom.NEEDLESS_MAYBE: req.KEEPS_TRYING,
+    Symptom.TOO_MANY_REQUESTS: req.CLERK_RATE,
+    Symptom.WRONG_REJECTION: req.RIGHT_REJECTION,
+    Symptom.MISSING_MAYBE: req.LINEARIZABLE,
+    Symptom.WRONG_OUTCOME: req.LINEARIZABLE,
+    Symptom.WRONG_VALUE: req.LINEARIZABLE,
+}
 
 
 class Deployment:
@@ -54,6 +66,7 @@ class Deployment:
         self.cluster = cluster
         self.config_store = board
         self.groups = groups
+        declare_symptoms(cluster, STORE_SYMPTOMS)
         cluster.trace.diagnoses.append(partial(diagnose_store, cluster))
         self.on_stall: list[Callable[[], None]] = []  # each ends a random fault
         self._apps = apps

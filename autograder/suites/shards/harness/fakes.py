@@ -99,7 +99,7 @@ class ConfigStore:
             "expected the reconfiguration to be complete",
             files=req.CONTROLLER_FILES,
         )
-        requirement = req.CHANGES_ONCE if self.is_contended else req.MAKES_CHANGE
+        requirement = req.KEEPS_ALL_CHANGES if self.is_contended else req.MAKES_CHANGE
         self.is_contended = False
         requirement.check(
             {*config.groups} == {*groups},

@@ -11,6 +11,8 @@ from typing import Any, NamedTuple
 
 from autograder.base.wording import format_call
 from autograder.cluster.client import Client
+from autograder.suites.shards import requirements as req
+from autograder.suites.shards.checks.replies import SERVER_SYMPTOMS, check_reply, check_step
 from autograder.suites.shards.explanations.causes import diagnose_server
 from autograder.suites.shards.harness.configs import shard_of
 from autograder.suites.shards.harness.groups import SERVER
@@ -28,14 +30,14 @@ from autograder.suites.support.operations.requests import (
     WRONG_GROUP,
     Outcome,
     Request,
-    RequestFailed,
     call,
-    describe,
     is_result,
 )
-from autograder.testkit import Cluster, cases, verify_at_end
+from autograder.suites.support.operations.symptoms import declare_symptoms
+from autograder.testkit import Cluster, Requirement, cases, verify_at_end
 
 RETRYABLE = UNAVAILABLE, DEPOSED  # errors after which a client tries another server
+SAME_REPLY = "that was the reply to the original"
 _FINAL_KEYS, _LONG_KEY = 40, 1_000  # the final checks skip further and longer keys, to save time
 
 
@@ -136,7 +138,8 @@ class Clients:
             for key in [key for key in entries if len(key) < _LONG_KEY][:_FINAL_KEYS]:
                 _, owner = max(moves[shard_of(key)], default=(0, ""))
                 expected = entries[key] if owner == group.name else WRONG_GROUP
-                await group.check(Get(key), expected, because="of the acknowledged puts and steps")
+                because = "of the acknowledged puts and steps"
+                await group.check(Get(key), expected, because=because, wrong_result=req.LATEST_DATA)
 
     def _client(self, id: str) -> Client:
         if id not in self._clients:
@@ -175,13 +178,29 @@ class ShardGroup(ScriptedGroup):
             await self.condition.after_change(self)
         return request
 
-    async def check(self, operation: ShardOperation, *allowed: Outcome, because: str = "") -> None:
-        """Execute an operation, which must end with one of the allowed outcomes."""
-        await self.expect((operation,), *allowed, because=because)
+    async def check(
+        self,
+        operation: Get | Put,
+        *allowed: Outcome,
+        because: str = "",
+        wrong_result: Requirement | None = None,
+    ) -> None:
+        """Execute a get or a put, which must end with an allowed outcome; see `check_reply`."""
+        request = await self.do(operation)
+        await check_reply(request, *allowed, because=because, wrong_result=wrong_result)
+
+    async def check_duplicate(self, put: Put, original: Outcome) -> None:
+        """Send a client's last put again, which must get the reply to the original."""
+        await self.check(put, original, because=SAME_REPLY, wrong_result=req.PUT_ONCE)
+
+    async def step(self, step: Step) -> str:
+        """Execute a step, which must succeed. Return the shard's state if it is a freeze."""
+        is_duplicate = not self.clients.is_new_change(step)
+        return await check_step(await self.do(step), step.type, is_duplicate)
 
     async def reject(self, put: Put, because: str) -> Outcome:
         """Execute a put, which must get either of the two rejections, and return that error."""
-        return await (await self.do(put)).expect(MISSING, MISMATCH, because=because)
+        return await check_reply(await self.do(put), MISSING, MISMATCH, because=because)
 
     async def write(self, client: str, key: str, value: str, version: int) -> Put:
         """Execute a client's next put, which must succeed, and return it."""
@@ -192,15 +211,15 @@ class ShardGroup(ScriptedGroup):
 
     async def freeze(self, shard: int, config: int) -> str:
         """Freeze a shard, and return its state."""
-        return await state_of(await self.do(Step("freeze", shard, config)))
+        return await self.step(Step("freeze", shard, config))
 
     async def install(self, shard: int, config: int, state: str = "") -> None:
         """Install a shard."""
-        await self.check(Step("install", shard, config, state), OK)
+        await self.step(Step("install", shard, config, state))
 
     async def delete(self, shard: int, config: int) -> None:
         """Delete a shard."""
-        await self.check(Step("delete", shard, config), OK)
+        await self.step(Step("delete", shard, config))
 
     async def create(self, *shards: int) -> int:
         """Install new, empty shards, and return the number of their configuration."""
@@ -218,31 +237,26 @@ class ShardGroup(ScriptedGroup):
         return config
 
 
-async def state_of(freeze: Request) -> str:
-    """Wait for the reply to a freeze, and return the serialized shard that it contains."""
-    state = await freeze.outcome()
-    if not isinstance(state, str):
-        raise RequestFailed(freeze, f"ended with {describe(state)}; expected FreezeOk", state)
-    return state
-
-
 async def commit_together(
     group: ShardGroup, *plan: tuple[ShardOperation, *tuple[Outcome, ...]]
 ) -> list[str]:
-    """Commit operations in one step and check their outcomes; return the states of the freezes."""
+    """Commit operations in one step and check their outcomes; return the steps' replies."""
     requests = [await group.send(operation) for operation, *_ in plan]
     await group.finish(*requests)
     states = []
-    for request, (_, *allowed) in zip(requests, plan, strict=True):
-        if allowed:
-            await request.expect(*allowed, because="of the order in which the requests arrived")
+    for request, (operation, *allowed) in zip(requests, plan, strict=True):
+        if not isinstance(operation, Step):
+            await check_reply(
+                request, *allowed, because="of the order in which the requests arrived"
+            )
         else:
-            states.append(await state_of(request))
+            states.append(await check_step(request, operation.type))
     return states
 
 
 async def start_groups(cluster: Cluster, *names: str) -> list[ShardGroup]:
     """Start groups without shards, each with one server as its leader."""
+    declare_symptoms(cluster, SERVER_SYMPTOMS)
     cluster.trace.diagnoses.append(partial(diagnose_server, cluster))
     clients = Clients(cluster)
     groups = [ShardGroup(cluster, name, clients) for name in names]
@@ -270,7 +284,7 @@ async def _is_early_refusal(request: Request) -> bool:
 
 
 async def _is_retried(request: Request) -> bool:
-    return await request.outcome() in (*RETRYABLE, WRONG_GROUP)  # see `test_only_the_log_knows`
+    return await request.outcome() in (*RETRYABLE, WRONG_GROUP)  # a clerk retries after WrongGroup
 
 
 async def _twice(group: ShardGroup, operation: ShardOperation) -> Request:
@@ -279,6 +293,10 @@ async def _twice(group: ShardGroup, operation: ShardOperation) -> Request:
     first, second = await group.send(operation), await group.send(operation)
     await group.finish(first, second)
     return await _once(group, operation) if await _is_early_refusal(second) else second
+
+
+async def _twice_unless_put(group: ShardGroup, operation: ShardOperation) -> Request:
+    return await (_once if isinstance(operation, Put) else _twice)(group, operation)
 
 
 async def _after_failed_attempts(group: ShardGroup, operation: ShardOperation) -> Request:
@@ -317,7 +335,6 @@ DELIVERIES = {
 NO_FAULTS = Condition(_once, scripted_group.stay)
 CONDITIONS = {
     "under one leader": NO_FAULTS,
-    "with each request sent twice": Condition(_twice, scripted_group.stay),
     "with a failover after each change": Condition(_once, scripted_group.fail_over),
     "with each request retried after a follower and a deposed leader": Condition(
         _after_failed_attempts, scripted_group.fail_over_to_laggard
@@ -329,11 +346,20 @@ CONDITIONS = {
         _once, scripted_group.restart_from_snapshot
     ),
 }
+_DUPLICATES = {"with each request sent twice": Condition(_twice, scripted_group.stay)}
+_DUPLICATES_EXCEPT_PUTS = {
+    "with each get and each step sent twice": Condition(_twice_unless_put, scripted_group.stay)
+}
 
 
-def conditions(*groups: ShardGroup) -> Iterator[tuple[int, int]]:
-    """Apply each fault pattern in `CONDITIONS` to the groups in turn, and yield two unused shards."""
-    numbered = {label: (n, value) for n, (label, value) in enumerate(CONDITIONS.items())}
+def conditions(*groups: ShardGroup, duplicates_puts: bool = False) -> Iterator[tuple[int, int]]:
+    """Apply each fault pattern to the groups in turn, and yield two unused shards.
+
+    No put is committed twice unless `duplicates_puts` is true, so that a server needs its deduplication
+    table only in the tests of that rule.
+    """
+    patterns = CONDITIONS | (_DUPLICATES if duplicates_puts else _DUPLICATES_EXCEPT_PUTS)
+    numbered = {label: (n, value) for n, (label, value) in enumerate(patterns.items())}
     for number, condition in cases(groups[0].cluster, numbered):
         for group in groups:
             group.condition = condition

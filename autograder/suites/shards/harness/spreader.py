@@ -11,20 +11,21 @@ from autograder.suites.shards.harness.configs import SHARDS
 from autograder.testkit import Cluster, Session
 
 SPREADER = f"{SUITES}/shards/apps/users.py:Spreader"
-_MAX_GROUPS = SHARDS + 3  # the most groups at once; more than there are shards
 _CHANGES = 60
 
 
-async def random_changes(cluster: Cluster, *, only_fixed: bool = False) -> list[Change]:
+async def random_changes(
+    cluster: Cluster, *, only_fixed: bool = False, max_groups: int = SHARDS
+) -> list[Change]:
     """Call `spread` while groups join and leave. The first half of the calls ignores the seed."""
     [spreader] = await cluster.clients(1, SPREADER)
-    fixed = await _call_spread(spreader, Random(0))
-    return fixed if only_fixed else fixed + await _call_spread(spreader, cluster.random)
+    fixed = await _call_spread(spreader, Random(0), max_groups)
+    return fixed if only_fixed else fixed + await _call_spread(spreader, cluster.random, max_groups)
 
 
-async def _call_spread(spreader: Session, random: Random) -> list[Change]:
+async def _call_spread(spreader: Session, random: Random, max_groups: int) -> list[Change]:
     owners, calls = [""] * SHARDS, list[Change]()
-    names = [f"g{number}" for number in range(1, _MAX_GROUPS + 5)]
+    names = [f"g{number}" for number in range(1, max_groups + 5)]
     groups = [random.choice(names)]
     for n in range(_CHANGES):
         assigned = await spreader.invoke("spread", owners, groups, type=list[str])
@@ -35,7 +36,7 @@ async def _call_spread(spreader: Session, random: Random) -> list[Change]:
         owners, groups = assigned, random.sample(groups, len(groups))
         for _ in range(random.choice((0, 1, 1, 1, 1, 2, 2))):
             grows = random.random() < (0.9 if n < _CHANGES / 3 else 0.25)
-            if len(groups) == 1 or (len(groups) < _MAX_GROUPS and grows):
+            if len(groups) == 1 or (len(groups) < max_groups and grows):
                 groups.append(random.choice([name for name in names if name not in groups]))
             else:
                 groups.pop(0)

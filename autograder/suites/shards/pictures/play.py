@@ -39,7 +39,7 @@ class Game(StoreGame):
         Goal(
             "wrong-group",
             "Follow a shard",
-            "Put a key with c1, let B join, and watch c1's get recover from WrongGroup.",
+            "Put a key with c1, let B join, and watch c1's get find it at its new group.",
             "Get the key after its shard has moved. If the shard stays with A, let A leave.",
         ),
         Goal(
@@ -70,6 +70,7 @@ class Game(StoreGame):
         self._refused: set[tuple[str, int]] = (
             set()
         )  # the client and start of calls that got WrongGroup
+        self._used_before_move: set[tuple[str, str]] = set()  # clients and their keys
         self._was_interrupted = False  # whether the mover has crashed with shards in transit
         self._store = await deploy(self.cluster, _GROUPS)
         self.cluster.trace.watchers.append(self._on_event)
@@ -151,7 +152,12 @@ class Game(StoreGame):
     def _after_call(self, call: Operation) -> None:
         was_refused = (call.client, call.invoked) in self._refused
         has_value = call.name == "get" and call.error is None
-        if was_refused and has_value and call.args[0] in self._observer.holdings.moved:
+        use = call.client, call.args[0]
+        if call.args[0] not in self._observer.holdings.moved:
+            if call.error is None:
+                self._used_before_move.add(use)
+        # A clerk that reads the configuration for each operation gets no WrongGroup.
+        elif has_value and (was_refused or use in self._used_before_move):
             self._reach("wrong-group")
 
     def _on_event(self, event: Event) -> None:

@@ -18,7 +18,7 @@ from autograder.suites.shards.harness.clerks import (
 )
 from autograder.suites.shards.harness.configs import SHARDS, Config, key_in, shard_of
 from autograder.suites.support.clerks.contract import Breach, ClerkContract
-from autograder.suites.support.clerks.walk import run_clerk_walks
+from autograder.suites.support.clerks.walk import ClerkWalk, run_clerk_walks
 from autograder.suites.support.groups.scripted_group import skip_time
 from autograder.suites.support.operations.requests import (
     MISMATCH,
@@ -49,6 +49,16 @@ _CONTRACT = ClerkContract(
 )
 
 
+class _BriefFaultsWalk(ClerkWalk):
+    """The walk of all clerks, without the actions that keep an operation waiting for long."""
+
+    async def outage(self, random: Random) -> None:
+        """Leave out this action, which can outlast a clerk's backoff."""
+
+    async def pause(self, random: Random) -> None:
+        """Leave out this action, which can outlast a clerk's deadline."""
+
+
 async def check_clerk_contract(harness: ClerkHarness) -> None:
     """Run the walks that all clerks must pass, against a new group that has every shard."""
     config = harness.config_store.config
@@ -56,11 +66,16 @@ async def check_clerk_contract(harness: ClerkHarness) -> None:
     await harness.config_store.write(Config(config.number + 1, ("D",) * SHARDS, {"D": ("D1",)}))
     clerks = [next(harness.clerks) for _ in range(3)]
     if harness.cluster.engine.virtual:
-        await run_clerk_walks(harness.cluster, _CONTRACT, clerks, ["D1"], walks=15)
+        walk = ClerkWalk if harness.is_hardened else _BriefFaultsWalk
+        await run_clerk_walks(harness.cluster, _CONTRACT, clerks, ["D1"], walks=15, walk=walk)
 
 
 class RoutingWalk(Walk):
-    """A new clerk with keys in two shards. Its operation may stay pending during other actions."""
+    """A new clerk with keys in two shards. Its operation may stay pending during other actions.
+
+    The clerk may wait for the end of a reconfiguration, unless the harness is hardened. Only then do
+    groups change their servers, and does the clerk stay idle for long.
+    """
 
     def __init__(self, harness: ClerkHarness, number: int) -> None:
         super().__init__(harness.cluster)
@@ -78,7 +93,7 @@ class RoutingWalk(Walk):
         """Give each group four shards, and choose the keys."""
         await self._harness.renew_clerk()
         self._shards = random.sample(range(SHARDS), 2)
-        self._keys = [key_in(shard, f"W{self._number} ") for shard in self._shards]
+        self._keys = [key_in(shard, f"w{self._number}k") for shard in self._shards]
         self._groups.owners = [*"ABC"] * (SHARDS // 3)
         await self._harness.config_store.write(self._groups.config(self._config.number + 1))
 
@@ -91,7 +106,7 @@ class RoutingWalk(Walk):
     async def lose_replies(self, random: Random) -> None:
         """Have a group execute an operation, and lose its replies, sometimes until `ask` times out."""
         key, kind = self._choose(random)
-        if self._pending or not self._is_served(key):
+        if self._pending or not self._must_complete(key):
             return
         await asyncio.sleep(IN_FLIGHT)
         owner, seconds = self._groups.owners[shard_of(key)], random.choice((0.1, 1.1, 2.1))
@@ -129,6 +144,8 @@ class RoutingWalk(Walk):
     @action()
     async def shut_down(self, random: Random) -> None:
         """Shut down a group that has left. It may join again with another server."""
+        if not self._harness.is_hardened:
+            return
         config = self._config
         for group in sorted({*"ABC"} - {*config.groups, *(config.before or config).groups})[:1]:
             self.log(f"group {group}, which has left, is shut down")
@@ -138,6 +155,8 @@ class RoutingWalk(Walk):
     @action(weight=0.7, always=True)
     async def idle(self, random: Random) -> None:
         """Let a long time pass between two operations."""
+        if not self._harness.is_hardened:
+            return
         await self._read_calmly(key := random.choice(self._keys))
         self.log(f"{_IDLE_TIME:,} s pass")
         self.cluster.allow(self.cluster.now + 2 * _IDLE_TIME)
@@ -147,6 +166,8 @@ class RoutingWalk(Walk):
     @action(weight=0.7, always=True)
     async def rejoin(self, random: Random) -> None:
         """Let a group leave, and join again with another server and the same shards."""
+        if not self._harness.is_hardened:
+            return
         key = random.choice(self._keys)
         if self._config.before or self._groups.silent or not self._pending:
             await self._read_calmly(key)
@@ -188,9 +209,11 @@ class RoutingWalk(Walk):
         _, current = self._entries.get(key, ("", 0))
         version = random.choice((current, current, current + 1, max(current - 1, 0)))
         outcome = OK if version == current else MISMATCH if current else MISSING
-        return key, OperationKind(False, "put", (random.choice(("a", "")), version), outcome)
+        return key, OperationKind(False, "put", (random.choice("ab"), version), outcome)
 
-    def _is_served(self, key: str) -> bool:
+    def _must_complete(self, key: str) -> bool:
+        if self._config.before and not self._harness.is_hardened:
+            return False
         return self._groups.owners[shard_of(key)] not in {"", *self._groups.silent}
 
     def _begin(self, key: str, kind: OperationKind) -> Request:
@@ -211,7 +234,7 @@ class RoutingWalk(Walk):
             await self._continue()
             return
         shard = shard_of(key)
-        is_known = shard in self._found and self._is_served(key)
+        is_known = shard in self._found and self._must_complete(key)
         # An abandoned `ask` keeps retrying a group that is down, for up to a second.
         await asyncio.sleep(
             IN_FLIGHT + (is_known and self.cluster.now - self._groups.last_ignored < 1)
@@ -224,11 +247,11 @@ class RoutingWalk(Walk):
             await self._continue()
 
     async def _continue(self) -> None:
-        """Wait for the pending operation's result, or only for a moment if no group can serve it."""
+        """Wait for the pending operation's result, or only for a moment if the clerk may still wait."""
         if not self._pending:
             return
         (operation, kind), key = self._pending, self._harness.key
-        if self._is_served(key) or await operation.ends_within(
+        if self._must_complete(key) or await operation.ends_within(
             1.1 if self._groups.silent else 0.15
         ):
             await self._harness.end(operation, kind, self._limit())
@@ -241,8 +264,8 @@ class RoutingWalk(Walk):
         """Return the seconds in which the clerk must find the shard, which a group now serves."""
         down = len(self._outages) + self._shutdowns
         waited = self.cluster.now - self._began  # a clerk may back off after timeouts
-        if down:
-            return round(down * FAILOVER_LIMIT + 2 * waited, 1)
+        if down or not self._harness.is_hardened:
+            return round(max(down, 1) * FAILOVER_LIMIT + 2 * waited, 1)
         # A clerk may complete its search for an earlier move before it notices the latest one.
         return FIND_LIMIT * (1 if self._config.number == self._first_config else 2)
 
@@ -258,7 +281,7 @@ class RoutingWalk(Walk):
                 self._found.clear()
 
     def _write(self, key: str, random: Random) -> None:
-        value, (_, version) = random.choice(("a", "")), self._entries.get(key, ("", 0))
+        value, (_, version) = random.choice("ab"), self._entries.get(key, ("", 0))
         self.log(f"another client's {format_call('put', key, value, version)} succeeds")
         self._groups.create(key, value, version)
         self._entries[key] = value, version + 1

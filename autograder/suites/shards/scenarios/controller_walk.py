@@ -15,18 +15,18 @@ from autograder.suites.shards import requirements as req
 from autograder.suites.shards.harness.configs import KEY, Config
 from autograder.suites.shards.harness.controllers import CHANGE_LIMIT, STEPS, ControllerHarness
 from autograder.suites.support.groups.scripted_group import skip_time
-from autograder.suites.support.operations.requests import OK, Request
+from autograder.suites.support.operations.requests import Request
 from autograder.suites.support.scenarios.pauses import PausePoint
 from autograder.suites.support.scenarios.walks import Walk, action
 from autograder.suites.support.stores.fake_store import HandledRequest, ReplyMode
 from autograder.testkit import Member
 
-GROUPS = "A", "B", "C", "D", "BC"  # A never leaves, and the last name contains two others
+GROUPS = "A", "B", "C", "D", "E"  # A never leaves
 OPPOSITE = {"join": "leave", "leave": "join"}
 _OUTAGE = 1.1  # seconds; enough for a timeout
 _LONG_PAUSE = 3_000  # seconds; less than the timeout of the configuration store's clerk
 # A call may complete the reconfigurations before and after its own, and meet an outage.
-_LIMIT = 4 * CHANGE_LIMIT
+_LIMIT = 2 * CHANGE_LIMIT
 _RETRY_MESSAGES = 40  # enough for a controller that has lost a race to read and write again
 
 
@@ -42,13 +42,26 @@ class _Call:
 
 
 class ControllerWalk(Walk):
-    """Calls of several controllers, each of which must make its own change, once."""
+    """Calls of several controllers, each of which must make its own change.
+
+    Args:
+        harness: The harness.
+        controllers: Three controllers.
+        has_maybe: Whether puts to the configuration store raise `Maybe`.
+        is_hardened: Whether such a put may also be lost, a group that has left is shut down, and a
+            change that was undone must stay undone.
+    """
 
     def __init__(
-        self, harness: ControllerHarness, controllers: Sequence[Member], has_maybe: bool
+        self,
+        harness: ControllerHarness,
+        controllers: Sequence[Member],
+        has_maybe: bool,
+        is_hardened: bool = False,
     ) -> None:
         super().__init__(harness.cluster)
         self._harness, self._controllers, self._has_maybe = harness, controllers, has_maybe
+        self._is_hardened = is_hardened
         self._calls: dict[str, _Call] = {}  # by controller
         self._changed_in: dict[str, int] = {}  # the configuration in which a group joined or left
         self._shut_down_in: dict[str, int] = {}
@@ -111,6 +124,8 @@ class ControllerWalk(Walk):
     @action(weight=2)
     async def shut_down(self, random: Random) -> None:
         """Shut down the groups that have left, unless a pending `join` may still add them."""
+        if not self._is_hardened:
+            return
         needed = {*self._stored.groups, *(self._stored.before or self._stored).groups}
         needed |= {
             call.group
@@ -170,7 +185,7 @@ class ControllerWalk(Walk):
         if self._has_maybe:
             self._maybes, loss = random.choice(((0, 0), (0, 0), (1, 0), (2, 0), (2, 0.5), (5, 1)))
             harness.config_store.loses_put = lambda _: (
-                random.random() < loss and self._lose_put(call)
+                self._is_hardened and random.random() < loss and self._lose_put(call)
             )
         harness.config_store.is_contended = True
         with harness.down_at(step, 2 * _OUTAGE if messages else _OUTAGE):
@@ -182,7 +197,8 @@ class ControllerWalk(Walk):
                 await call.pause.enter_async_context(harness.paused(point, call.request, _LIMIT))
             if not self.cluster.members[id].paused:
                 await call.pause.aclose()
-                await call.request.expect(OK, within=_LIMIT)
+                requirement = req.LATE_RETURNS if self._shut_down_in else None
+                await harness.await_return(call.request, _LIMIT, requirement)
                 self._check_return(id, self._calls.pop(id))
         self._maybes = 0
         await asyncio.sleep(2 * _OUTAGE if harness.groups.silent else 0)
@@ -239,11 +255,11 @@ class ControllerWalk(Walk):
         for group in sorted(old.groups.keys() ^ new.groups.keys()):
             name, verb = ("join", "added") if group in new.groups else ("leave", "removed")
             is_own = (name, group) == (call.name, call.group)
-            if not (is_own and call.may_write):
+            if not is_own or (self._is_hardened and not call.may_write):
                 failure = call.request.failure(
                     f"{verb} group {group}{' again' * is_own} in configuration {new.number}; "
                     f"expected it to make {'its change once' if is_own else 'no other change'}",
-                    req.CHANGES_ONCE,
+                    req.NOT_REDONE if is_own else req.KEEPS_ALL_CHANGES,
                     at_fault=put.client,
                     rejected=put.message,
                 )

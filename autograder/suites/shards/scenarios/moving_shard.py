@@ -6,7 +6,7 @@ from contextlib import suppress
 
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.harness.configs import key_in
-from autograder.suites.shards.harness.scripted import NO_FAULTS, Get, ShardGroup, Step
+from autograder.suites.shards.harness.scripted import NO_FAULTS, SAME_REPLY, Get, ShardGroup, Step
 from autograder.suites.support.groups import scripted_group
 from autograder.suites.support.operations.requests import (
     MISSING,
@@ -26,11 +26,13 @@ async def check_late_step(
 
     WrongGroup alone proves no loss. So if it follows a `Delete`, move the shard and look for the key.
     """
-    await owner.do(step)
+    await owner.step(step)
     moment, get = owner.cluster.engine.now, Get(key_in(step.shard))
     try:
-        await owner.check(get, entry, because=because)
+        await owner.check(get, entry, because=because, wrong_result=req.IGNORES_OLD_STEP)
     except RequestFailed as error:
+        if error.outcome == WRONG_GROUP:
+            error.with_record(req.KEEPS_SERVING.record({}))
         if error.outcome == WRONG_GROUP and step.type == "delete" and owner.condition is NO_FAULTS:
             with suppress(RequestFailed):
                 config = next(owner.clients.configs)
@@ -50,17 +52,17 @@ async def check_old_clients(old: ShardGroup, new: ShardGroup, shard: int) -> Non
     await old.create(shard)
     first = await old.write("eldest", key_in(shard), "a", 0)
     guests = [f"guest{n}" for n in range(_OTHER_CLIENTS)]
-    crowd = [old.clients.put(name, key_in(shard, f"{name}-"), "", 0) for name in guests]
+    crowd = [old.clients.put(name, key_in(shard, f"{name}-"), "a", 0) for name in guests]
     for start in range(0, len(crowd), 50):
         await old.finish(*[await old.send(put) for put in crowd[start : start + 50]])
     await scripted_group.pause(old)
     await old.write("ann", key_in(shard), "b", 1)
-    same = "that was the reply to the original"
-    because = f"{same}, half an hour and {_OTHER_CLIENTS:,} other clients ago"
-    await old.check(first, OK, because=because)
+    because = f"{SAME_REPLY}, half an hour and {_OTHER_CLIENTS:,} other clients ago"
+    await old.check(first, OK, because=because, wrong_result=req.PUT_ONCE)
     await old.give(shard, new)
     await scripted_group.install_snapshot(new)
-    await new.check(first, OK, because=because)
+    await new.check(first, OK, because=because, wrong_result=req.PUT_ONCE)
     for put in crowd[::-262]:
-        await new.check(Get(put.key), ("", 1), because="the key had that value before the move")
-        await new.check(put, OK, because=same)
+        because = "the key had that value before the move"
+        await new.check(Get(put.key), ("a", 1), because=because, wrong_result=req.MOVES_DATA)
+        await new.check_duplicate(put, OK)

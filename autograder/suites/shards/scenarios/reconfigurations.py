@@ -5,7 +5,6 @@ from __future__ import annotations
 from random import Random
 
 from autograder.suites.shards.harness.controllers import CHANGE_LIMIT, ControllerHarness
-from autograder.suites.support.operations.requests import OK
 from autograder.testkit import Member
 
 _FIRST_CHANGES = (
@@ -30,7 +29,7 @@ async def change_with_outages(
     for name, groups in (("join", "ABC"), ("leave", "AB")):
         before = harness.config
         with harness.down_at(step, seconds):
-            await harness.begin(controller, name, "C").expect(OK, within=seconds + CHANGE_LIMIT)
+            await harness.await_return(harness.begin(controller, name, "C"), seconds + CHANGE_LIMIT)
         harness.check(groups, before)
 
 

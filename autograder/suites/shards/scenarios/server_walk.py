@@ -8,17 +8,19 @@ from itertools import count, islice
 from random import Random
 
 from autograder.base.wording import format_call
+from autograder.suites.shards import requirements as req
+from autograder.suites.shards.checks.replies import check_reply, check_step
 from autograder.suites.shards.explanations.walk_script import OVERLAPS, Logged, shorten
 from autograder.suites.shards.harness.configs import SHARDS, key_in, shard_of
 from autograder.suites.shards.harness.groups import BYSTANDER
 from autograder.suites.shards.harness.scripted import (
     DELIVERIES,
+    SAME_REPLY,
     Get,
     Put,
     ShardGroup,
     ShardOperation,
     Step,
-    state_of,
 )
 from autograder.suites.support.groups import scripted_group
 from autograder.suites.support.groups.scripted_group import ScriptedGroup, Transition
@@ -35,7 +37,7 @@ from autograder.suites.support.scenarios.walks import Walk, action, run_walks
 from autograder.suites.support.stores.server_walk import Sent, ServerWalk
 from autograder.suites.support.stores.store_models import draw_values
 
-_KEY_PREFIXES = "k", "K ", "", "a:b/", '"\\', "\xe9", "_"
+_KEY_PREFIXES = "k", "x", "y"
 _NUMBER_GAPS = 1, 1, 1, 7, 1_000  # a clerk's other puts go to other shards
 
 
@@ -72,12 +74,15 @@ WALKS: dict[str, tuple[int, Faults]] = {
 class StoreWalk(ServerWalk):
     """The walk that all stores must pass, at a group that has every shard."""
 
-    deduplicates = exact_errors = True
+    exact_errors = True
 
     def __init__(self, group: ShardGroup, number: int) -> None:
         super().__init__(group.cluster, number)
         self._group = group
         self.clients = [f"{name}-{number}" for name in ("ann", "bob", "cat", "dan")]
+
+    async def resend(self, random: Random) -> None:
+        """Leave out this action, because only the tests of the deduplication table repeat a put."""
 
     async def send(self, sent: Sent) -> Request:
         return await self._group.do(_operation(sent))
@@ -335,31 +340,36 @@ class MovingShardsWalk(Walk):
         states = self._shards[step.shard].states
         if step.type == "install" and random.random() < 0.5:  # from a late controller's own freeze
             step = replace(step, state=states.get(step.config, ""))
-        request = await self._send(group, step, random)
+        is_duplicate = not group.clients.is_new_change(step)
+        state = await check_step(await self._send(group, step, random), step.type, is_duplicate)
         if step.type == "freeze":
-            states[step.config] = await state_of(request)
-        else:
-            await request.expect(OK)
+            states[step.config] = state
 
     async def _get(self, group: ShardGroup, key: str, random: Random) -> None:
         request = await self._send(group, Get(key), random)
         if group is self._owner(key):
-            await request.expect(self._entries.get(key, MISSING), because=self._describe(key))
+            await self._check_result(request, key, self._entries.get(key, MISSING))
         else:
-            await request.expect(WRONG_GROUP, because=self._describe_owner(key))
+            await check_reply(request, WRONG_GROUP, because=self._describe_owner(key))
 
     async def _put(self, group: ShardGroup, put: Put, random: Random) -> None:
         request = await self._send(group, put, random)
-        original = [self._replies[put]] if put in self._replies else []
+        original: tuple[Outcome, ...] = ()
+        if put in self._replies:
+            # The other rejection is harmless, and must not hide a later execution of the put.
+            original = (OK,) if self._replies[put] == OK else (MISSING, MISMATCH)
         if put != self._last_puts[put.client]:
             return  # its client no longer waits for it, so any reply will do
         if group is not self._owner(put.key):
-            await request.expect(WRONG_GROUP, *original, because=self._describe_owner(put.key))
+            because = self._describe_owner(put.key)
+            await check_reply(
+                request, WRONG_GROUP, *original, because=because, wrong_result=req.REFUSES
+            )
         elif original:
-            await request.expect(*original, because="that was the reply to the original")
+            await check_reply(request, *original, because=SAME_REPLY, wrong_result=req.PUT_ONCE)
         else:
             allowed = (OK,) if self._matches(put) else (MISSING, MISMATCH)
-            self._replies[put] = await request.expect(*allowed, because=self._describe(put.key))
+            self._replies[put] = await self._check_result(request, put.key, *allowed)
             self._last_group = group
             if self._matches(put):
                 self._entries[put.key] = put.value, put.version + 1
@@ -367,6 +377,10 @@ class MovingShardsWalk(Walk):
                 for other in [*self._replies]:
                     if other.key == put.key and self._matches(other):
                         await self._put(group, other, random)
+
+    async def _check_result(self, request: Request, key: str, *allowed: Outcome) -> Outcome:
+        because = self._describe(key)
+        return await check_reply(request, *allowed, because=because, wrong_result=req.LATEST_DATA)
 
     async def _send(self, group: ShardGroup, operation: ShardOperation, random: Random) -> Request:
         """Execute a request, sometimes with a fault or while an earlier one's duplicate is pending."""
