@@ -30,7 +30,7 @@ class Rsm:
 
         Raises:
             Unavailable: This server is not the leader. The command will never be applied.
-            Deposed: This server lost leadership before it learned the command's outcome.
+            Deposed: This server stopped waiting before it learned the command's outcome.
             RPCError: The state machine raised this error when it executed the command.
         """
         # Step 1a needs only the result. Raise the errors from step 1b on.
