@@ -117,7 +117,7 @@ async def _lose_report_after_long_task(cluster: Cluster) -> None:
         with cluster.network.isolate(job.coordinator.id):
             await asyncio.sleep(BRIEF_OUTAGE)
         req.KEEPS_TRYING.check(
-            worker.running or not job.coordinator.running,
+            worker.running or not job.coordinator.running or job.is_complete(),
             f"{worker.id} left the unfinished job within {BRIEF_OUTAGE:g} s of a lost request; "
             "expected it to keep trying for 15 s",
             involved=(worker.id, job.coordinator.id),
