@@ -1,4 +1,4 @@
-"""The Python names, commands and options in the user docs of 95f45b68 still exist.
+"""The Python names, commands and options in the user docs of 95f45b68 and 5eaeed2d still exist.
 
 The two lists record what those docs show, so never change a line to follow a rename.
 """

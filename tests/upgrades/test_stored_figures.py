@@ -8,7 +8,7 @@ import pytest
 from autograder.course.class_report.anonymize import Anonymizer
 from autograder.report.render.html import JS
 from autograder.report.render.svg import render_svg
-from autograder.report.viewer.pages import drawing_in, figures_page
+from autograder.report.viewer.pages import SCRIPT, drawing_in, figures_page, has_viewer
 
 # The figures of version 1 have another kind of diagram, and open only as their static SVG.
 ARCHIVES = sorted(
@@ -26,4 +26,4 @@ def stored_figures(archive: Path) -> list[str]:
 def test_a_stored_figure_has_a_drawing_and_gets_its_script(archive: Path) -> None:
     for figure in stored_figures(archive):
         assert "<text" in render_svg(Anonymizer(frozenset()).drawing(drawing_in(figure)))
-        assert JS in figures_page("Grade", figure)
+        assert (SCRIPT if has_viewer(figure) else JS) in figures_page("Grade", figure)
