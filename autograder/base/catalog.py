@@ -21,8 +21,26 @@ GIVEN = REPOSITORY / "labs"  # the provided files and the stubs
 DEFAULT_CAP = 80  # the `safety_cap` of a course that sets none
 NO_CAP = 100  # the `safety_cap` that limits no score
 # By lab, each former test name and the test that replaced it, or None if the test was removed.
+# A replacement that was removed later keeps both entries, because stored verdicts still have it.
 RENAMED_TESTS: dict[str, dict[str, str | None]] = {
-    "kv": {"test_given_up": "test_clerks_of_different_servers"}
+    "mapreduce": {
+        "test_inputs_as_they_are": None,
+        "test_large_input_in_bounded_memory": None,
+        "test_many_inputs": None,
+        "test_repeated_input": None,
+        "test_values_keep_their_emitted_order": None,
+        "test_values_stand_in_the_order_of_the_inputs": None,
+    },
+    "kv": {
+        "test_given_up": "test_clerks_of_different_servers",
+        "test_clerks_of_different_servers": None,
+        "test_large_values": None,
+        "test_memory_of_missing_keys": None,
+        "test_nonsense": None,
+    },
+    "lock": {"test_stores_are_independent": None},
+    "replicated": {"test_given_up_on_own_layers": None},
+    "shards": {"test_memory_is_freed": None},
 }
 
 
@@ -157,6 +175,16 @@ def assignment_named(name: str) -> Lab | None:
     """Return the lab for a name of the form `LAB` or `LAB-MILESTONE`, without a course's settings."""
     match = re.fullmatch(r"(\w+)(?:-([a-z0-9][a-z0-9_-]*))?", name)
     return replace(LABS[match[1]], milestone=match[2] or "") if match and match[1] in LABS else None
+
+
+def current_name(lab: str, test: str) -> str:
+    """Return a test's current name, or its last name if it was removed."""
+    return RENAMED_TESTS.get(lab, {}).get(test) or test
+
+
+def is_removed(lab: str, test: str) -> bool:
+    """Return whether a test of an earlier release has left the suite without a replacement."""
+    return RENAMED_TESTS.get(lab, {}).get(current_name(lab, test), test) is None
 
 
 def own_files() -> tuple[str, ...]:

@@ -82,6 +82,7 @@ def checkoff_command(
         parent = Path(os.path.abspath(root or directory or "")).parent
         settings, source = find_settings(course, [parent, Path()])
         lab = settings.assignment(name)
+        settings.require_points(lab)
         if lab.directory:
             raise click.UsageError("only the built-in labs have check-offs.")
         config = settings.grading_config(lab).with_options(sandbox, unconfined)

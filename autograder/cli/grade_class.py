@@ -13,6 +13,7 @@ from pathlib import Path
 import click
 from rich.console import Console
 
+from autograder.base.catalog import Lab
 from autograder.base.sanitize import MAX_SENTENCE, line
 from autograder.cli.class_output import grouped
 from autograder.cli.grade_class_output import (
@@ -125,12 +126,15 @@ def grade_class_command(
         students, skipped = list_students(submitted)
         file = course or Path(settings.folder, "course.toml")
         home = file.parent if file.exists() else results.parent
+        recorded = portable_path(file, results.parent) if file.exists() else ""
         print_lines(console, [source])
+        if not settings.total_points(lab):
+            _update_stored_grades(settings, lab, results, recorded, console)
+        settings.require_points(lab)
         config = class_secret(config, home, submitted, lambda text: print_lines(console, [text]))
         with _open_grader(scheduler, config) as (config, grade, default_parallelism):
             store, jobs = ResultStore(prepare_results(results, lab)), jobs or default_parallelism
             print_lines(console, [*security_warnings(config), *skipped], "yellow")
-            recorded = portable_path(file, results.parent) if file.exists() else ""
             with store.locked():
                 arrivals = Arrivals(settings, lab, results, [submitted])
                 students = _record_batch(arrivals, students, console)
@@ -155,6 +159,16 @@ def grade_class_command(
         sys.exit(3)
     has_lost_points = summary.full < summary.students - summary.only_enrolled
     sys.exit(int(has_lost_points and not allow_lost_points))
+
+
+def _update_stored_grades(
+    settings: CourseSettings, lab: Lab, results: Path, settings_file: str, console: Console
+) -> None:
+    """Apply the settings to the stored verdicts, so that an extension still takes effect."""
+    if any((results / lab.assignment).glob("students/*.json")):
+        store = ResultStore(results / lab.assignment)
+        with store.locked():
+            print_changes(Tables([], lab, settings, store, settings_file).write(), console)
 
 
 def _record_batch(arrivals: Arrivals, students: list[Student], console: Console) -> list[Student]:

@@ -57,6 +57,7 @@ def gradescope_command(name: str, file: Path, course: Path | None, unconfined: b
         settings, source = find_settings(course, [Path()])
         settings = msgspec.structs.replace(settings, unconfined=unconfined or settings.unconfined)
         lab = settings.assignment(name)
+        settings.require_points(lab)
         click.echo(source)
         config = with_secret(settings.grading_config(lab), Path(settings.folder), click.echo)
         if config.secret_file:

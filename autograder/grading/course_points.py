@@ -12,7 +12,7 @@ from typing import Annotated, NamedTuple
 
 import msgspec
 
-from autograder.base.catalog import DEFAULT_CAP, NO_CAP, Lab
+from autograder.base.catalog import DEFAULT_CAP, NO_CAP, Lab, is_removed
 from autograder.base.verdict import LabVerdict
 from autograder.grading.instructor_tests import STUDENT_DIR
 from autograder.grading.locations import is_own
@@ -70,7 +70,7 @@ def for_practice(lab: Lab, root: Path | None, run_its_tests: bool = True) -> Pra
         run_its_tests: Whether to include the instructor's tests if they are in `root`.
 
     Raises:
-        PointsError: If the file is damaged, or the milestone does not exist.
+        PointsError: If the file is damaged, or the milestone does not exist or has lost all of its tests.
     """
     files = _points_files(lab, root)
     file = next(filter(Path.is_file, files), None)
@@ -82,6 +82,11 @@ def for_practice(lab: Lab, root: Path | None, run_its_tests: bool = True) -> Pra
     if file is None or not matches:
         return Practice(lab, [])
     chosen, tests = matches[0], file.parent / STUDENT_DIR
+    if chosen.points and all(is_removed(lab.name, name) for name in chosen.points):
+        name = replace(lab, milestone=chosen.milestone).assignment
+        raise PointsError(
+            f"The tests of {name} were removed from this version. Ask your instructor."
+        )
     is_included = tests.is_dir() and (run_its_tests or file == files[-1])
     lab = replace(
         lab,

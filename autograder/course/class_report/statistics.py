@@ -18,7 +18,7 @@ from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.grades.graded_class import GradedClass
 from autograder.course.grades.tables import Tables
 from autograder.course.settings.course_toml import CourseSettings
-from autograder.grading.tests import hidden_test_names, list_tests
+from autograder.grading.tests import all_tests, hidden_test_names
 from autograder.report.render.diagram_data import Drawing
 
 MAX_EXAMPLES = 5  # rules that get a diagram
@@ -78,7 +78,7 @@ def summarize(
     """
     result, tables = Statistics(), Tables([], lab, settings, graded.store)
     hidden = hidden_test_names(lab)
-    tests = [test for test in list_tests(lab) if test.name not in hidden]
+    tests = [test for test in all_tests(lab) if test.name not in hidden]  # see `GradeMigration`
     # A test on the student's own layers may have failed because of another lab.
     citations = {
         t.name: citations_of(t.function) * (original_name(t.name) == t.name) for t in tests

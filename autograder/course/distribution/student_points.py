@@ -5,7 +5,6 @@ The files are built from a list of allowed facts, so no secret, student or hidde
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -29,7 +28,7 @@ def student_files(settings: CourseSettings, lab: Lab) -> dict[Path, bytes]:
     if not (changes.weights or changes.left_out or changes.cap() != DEFAULT_CAP or has_other_tests):
         return {}
     names = [] if lab.milestone else [f"{lab.name}-{name}" for name in own.milestones]
-    assignments: Sequence[Lab] = [own, *map(settings.assignment, names)]
+    assignments = [own, *filter(settings.total_points, map(settings.assignment, names))]
     points = CoursePoints([_points(settings, each) for each in assignments])
     sources = read_sources(own.visible_tests)
     return {

@@ -40,12 +40,17 @@ NOTEBOOKS = """
         COUNT(CASE WHEN needs_manual_grade AND manual_score IS NOT NULL THEN 1 END),
         COALESCE(SUM(
             CASE WHEN SUBSTR(cell.name, 1, 6) = 'check-' THEN manual_score - COALESCE(auto_score, 0) END
-        ), 0)
+        ), 0),
+        COUNT(
+            CASE WHEN SUBSTR(cell.name, 1, 6) = 'check-' AND needs_manual_grade
+                AND manual_score > graded.max_score THEN 1 END
+        )
     FROM submitted_assignment submission
     JOIN assignment ON assignment.id = submission.assignment_id
     LEFT JOIN submitted_notebook submitted ON submitted.assignment_id = submission.id
     LEFT JOIN grade ON grade.notebook_id = submitted.id
     LEFT JOIN base_cell cell ON cell.id = grade.cell_id
+    LEFT JOIN grade_cells graded ON graded.id = grade.cell_id
     WHERE assignment.name = :lab
     GROUP BY submission.id, submitted.id
 """
@@ -62,6 +67,7 @@ class Score:
         open_cells: The number of cells that still need a manual score.
         stale_cells: The number of cells whose manual score predates the last autograding.
         overrides: The part of `manual` that was entered in the tests' cells.
+        excess_cells: The number of stale cells of tests whose manual score exceeds their present points.
     """
 
     tests: float = 0
@@ -72,6 +78,7 @@ class Score:
     open_cells: int = 0
     stale_cells: int = 0
     overrides: float = 0
+    excess_cells: int = 0
 
     @property
     def final(self) -> float:

@@ -108,10 +108,16 @@ def _first_columns() -> list[str]:
     return names
 
 
-def row_cells(row: PolicyRow) -> list[str | float]:
-    """Return a row's cells. An undecided test has "?" instead of points."""
+def row_cells(row: PolicyRow, tests: Sequence[str]) -> list[str | float]:
+    """Return a row's cells for `header_row(tests)`.
+
+    An undecided test has "?" instead of points, and a test that counts only for other rows is empty.
+    """
     fields = [_cell_value(getattr(row, name)) for name in _first_columns()]
-    fields += ["?" if t.verdict is Verdict.UNKNOWN else t.points for t in row.tests]
+    scores: dict[str, str | float] = {
+        test.name: "?" if test.verdict is Verdict.UNKNOWN else test.points for test in row.tests
+    }
+    fields += [scores.get(name, "") for name in tests]
     broken = row.broken_guarantees
     return [*fields, "?" if broken is None else _cell_value("; ".join(broken))]
 

@@ -9,6 +9,7 @@ import csv
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from itertools import chain
 from pathlib import Path
 from urllib.parse import unquote_to_bytes
 
@@ -112,7 +113,8 @@ class Tables:
         require_no_edits(term, ledger)
         ledger.settings, ledger.suite = self.settings_file, suite_version()
         summary = ClassSummary(ledger=ledger, changes=[*ledger.changes(term.reported).values()])
-        header = header_row(included_tests(self.settings, self.lab))
+        tests = self._test_columns(term)
+        header = header_row(tests)
         with (
             writing_private(folder / CSV_FILE) as csv_file,
             writing_workbook(folder / WORKBOOK) as add_row,
@@ -133,7 +135,7 @@ class Tables:
                 remarks += statement.explanation(ledger.has_policy)
                 capped = with_cap(grade.labs[0], term.safety(row.student).cap)
                 grade = msgspec.structs.replace(grade, labs=[capped])
-                cells = row_cells(row)
+                cells = row_cells(row, tests)
                 sheet.writerow([escape_cell(str(value)) for value in cells])
                 add_row(cells)
                 json_file.write(f"{separator}\n{row_json(row)}")
@@ -154,6 +156,11 @@ class Tables:
             summary.backups = _remove_spreadsheets(folder)
         ledger.save(term.arrivals.policy, folder)
         return summary
+
+    def _test_columns(self, term: Term) -> list[str]:
+        """Return the tests that count, and then any that count only in older verdicts."""
+        stored = (test.name for points in term.points.values() if points for test in points.tests)
+        return list(dict.fromkeys(chain(included_tests(self.settings, self.lab), stored)))
 
     def records(self, sums: ClassSummary) -> Iterator[tuple[RecordOwner, Record]]:
         """Yield each stored record in name order. Raises `OSError` if one of `students` has none."""

@@ -13,7 +13,7 @@ from datetime import datetime
 from functools import cached_property
 from pathlib import Path
 
-from autograder.base.catalog import Lab
+from autograder.base.catalog import RENAMED_TESTS, Lab
 from autograder.base.wording import counted
 from autograder.course.files import EMPTY_SUBMISSION_HASH, hash_files, portable_path
 from autograder.course.grades.arrivals import Arrivals
@@ -36,6 +36,7 @@ from autograder.course.submissions.receipts import Times, UnknownTime
 from autograder.course.submissions.students import collect_with_dependencies, other_uploads
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX, describe_unreadable
 from autograder.grading.provenance import suite_version
+from autograder.grading.tests import all_tests
 
 _SUBMITTED = "submitted"
 
@@ -238,11 +239,20 @@ class Term:
         if hold := self._changed(found, points) if found else self._missing(name, points):
             return [hold]
         settings = points.settings or self.reported.origins.get(name, Origin()).settings
-        if points.has_files and settings not in (None, self._run_settings):
+        if points.has_files and settings and self._has_other_settings(settings):
             return [
                 Hold("the seeds or tests have changed since grading", self.remedies.regrade(name))
             ]
         return []
+
+    def _has_other_settings(self, stored: RunSettings) -> bool:
+        """Return whether the course has changed the seeds or the tests to run since a verdict.
+
+        An earlier release also recorded the weights of tests that are now hardening or removed.
+        """
+        if stored == self._run_settings:
+            return False
+        return stored.without(self._moved_or_removed) != self._run_settings
 
     def _changed(self, found: Located, points: Points) -> Hold | None:
         """Return a hold if a submission's files are not those of its verdict."""
@@ -293,6 +303,11 @@ class Term:
             reason = f"{counted(score.open_cells, 'cell')} to grade in nbgrader's formgrader"
             yield Hold(reason, "Enter the points there")
         if self.scores and score:
+            if score.excess_cells:
+                yield Hold(
+                    "a manual score exceeds the points that its cell has since the last grading",
+                    "Confirm or change it in nbgrader's formgrader",
+                )
             if points and not self.scores.matches(score, points.points, points.max_points):
                 yield Hold("the tests' points have changed since grading", run)
             has_rules = self.arrivals.policy.rules.depends_on_student
@@ -367,6 +382,11 @@ class Term:
     @cached_property
     def _run_settings(self) -> RunSettings:
         return run_settings(self.lab, self.arrivals.settings.grading_config(self.lab))
+
+    @cached_property
+    def _moved_or_removed(self) -> set[str]:
+        hardening = {test.name for test in all_tests(self.lab) if test.is_hardening}
+        return {*hardening, *RENAMED_TESTS.get(self.lab.name, {})}
 
     @cached_property
     def _has_questions(self) -> bool:

@@ -145,9 +145,9 @@ def _read_table_only(
     def is_usable(row: Points) -> bool:
         if row.weights in (None, weights):
             return True
-        if row.suite == suite_version() or row.max_points != current.max_points:
+        if row.suite == suite_version():
             return False
-        # Another suite may have divided the same total differently.
+        # Another suite may have had other tests, other points and another total.
         return all(
             test.name not in own.left_out
             and own.weights.get(test.name, test.max_points) == test.max_points

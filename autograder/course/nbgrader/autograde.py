@@ -115,6 +115,7 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
             NbGraderException: If the setup is invalid, or if a submission could not be processed.
                 In that case, all other submissions are graded first.
         """
+        self.settings.require_points(self.lab)
         self.adapt_preprocessors()
         self.reject_kernels()
         self.require_source()

@@ -119,6 +119,7 @@ class HandOut(_LabGenerator):
 
     def start_lab(self) -> None:
         lab = self.lab
+        self.settings.require_points(lab)
         source = step_directory(self.coursedir, "source", ".", lab.name)
         with self._keeping_release():
             super().start_lab()

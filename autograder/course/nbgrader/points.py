@@ -13,7 +13,7 @@ from nbformat import NotebookNode
 from nbformat.v4 import new_code_cell
 from nbgrader import utils
 from nbgrader.api import Grade as GradeEntry
-from nbgrader.api import Gradebook, GradeCell, SourceCell
+from nbgrader.api import Gradebook, GradeCell
 
 from autograder.base.catalog import Lab
 from autograder.base.verdict import Grade, TestVerdict
@@ -66,7 +66,7 @@ def register_instructor_cell(
                 GradeEntry(cell=added, notebook=each) for each in notebook.submissions
             )
             text = gradebook.find_source_cell(*place)
-            text.checksum = _checksum(added, text)
+            text.checksum = checksum(added, text.source, text.locked)
         elif known and not cells:
             known[0].max_score = 0.0
             for grade in known[0].grades:
@@ -93,19 +93,17 @@ def update_points(gradebook: Gradebook, lab: Lab, worths: Mapping[str, int]) -> 
             if cell.name in worths and cell.max_score != worths[cell.name]:
                 cell.max_score = float(worths[cell.name])
                 source = gradebook.find_source_cell(cell.name, notebook.name, lab.assignment)
-                source.checksum = _checksum(cell, source)
+                source.checksum = checksum(cell, source.source, source.locked)
                 changed = True
     gradebook.db.commit()
     return changed
 
 
-def _checksum(cell: GradeCell, source: SourceCell) -> str:
+def checksum(cell: GradeCell, source: str, locked: bool) -> str:
     """Compute nbgrader's checksum of a locked cell, which covers its points."""
-    metadata = {"grade": True, "solution": False, "locked": source.locked}
+    metadata = {"grade": True, "solution": False, "locked": locked}
     metadata |= {"grade_id": cell.name, "points": cell.max_score}
-    digest: str = utils.compute_checksum(
-        new_code_cell(source.source, metadata={"nbgrader": metadata})
-    )
+    digest: str = utils.compute_checksum(new_code_cell(source, metadata={"nbgrader": metadata}))
     return digest
 
 

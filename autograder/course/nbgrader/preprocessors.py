@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Container, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, ClassVar
@@ -11,7 +12,7 @@ import msgspec
 from nbformat import NotebookNode
 from nbformat.v4 import new_markdown_cell, new_output
 from nbgrader import utils
-from nbgrader.api import Grade, Gradebook, MissingEntry, SubmittedNotebook
+from nbgrader.api import Grade, Gradebook, GradeCell, MissingEntry, SubmittedNotebook
 from nbgrader.preprocessors import (
     ClearSolutions,
     IncludeHeaderFooter,
@@ -22,6 +23,7 @@ from traitlets import Bool
 
 from autograder.base.catalog import LABS, Lab
 from autograder.base.verdict import LabVerdict, TestVerdict
+from autograder.course.grades.grade_migration import GradeMigration
 from autograder.course.nbgrader.assignments import Labs
 from autograder.course.nbgrader.feedback_html import (
     render_manual_cell,
@@ -33,6 +35,7 @@ from autograder.course.nbgrader.points import (
     INSTRUCTOR_CELL,
     add_instructor_cell,
     cell_points,
+    checksum,
     is_undecided,
     register_instructor_cell,
     score,
@@ -76,7 +79,9 @@ class RunSuite(MandatoryPreprocessor):
         unreadable = job.unreadable_message()
         if reason := result.trouble or unreadable:
             self.needs_review[job.student.shown] = reason
-        scored = apply_weights(job.grading.settings, result.grade)
+        # A reused result may be from before the hardening tests gained or lost their points.
+        grade = GradeMigration(lab).update_to_current_suite(result.grade)
+        scored = apply_weights(job.grading.settings, grade)
         tests = verdicts_by_cell(lab, scored)
         if read_secret(job.student.folder):
             tests = {id: list(map(_adapt_command, verdicts)) for id, verdicts in tests.items()}
@@ -212,6 +217,7 @@ class SaveLabCells(SaveCells):  # type: ignore[misc]  # nbgrader has no types
             saved = self.gradebook.find_notebook(self.notebook_id, self.assignment_id)
             lab = find_assignment(self.assignment_id, _settings_of(self))
             if saved.submissions and lab:
+                self._keep_points(saved.grade_cells, cell_points(lab, _settings_of(self)))
                 if INSTRUCTOR_CELL in self.new_grade_cells:
                     register_instructor_cell(self.gradebook, lab, {f"{saved.name}.ipynb": nb})
                 elif any(cell.name == INSTRUCTOR_CELL for cell in saved.grade_cells):
@@ -220,6 +226,14 @@ class SaveLabCells(SaveCells):  # type: ignore[misc]  # nbgrader has no types
                     ] = {}
         super()._create_notebook(nb)
         disable_kernel(self.gradebook, self.assignment_id)
+
+    def _keep_points(self, saved: Iterable[GradeCell], suite_cells: Container[str]) -> None:
+        """Keep the points on which the stored scores are based. `autograde` changes both together."""
+        for cell in saved:
+            if cell.name in suite_cells and cell.name in self.new_grade_cells:
+                self.new_grade_cells[cell.name]["max_score"] = cell.max_score
+                text = self.new_source_cells[cell.name]
+                text["checksum"] = checksum(cell, text["source"], text["locked"])
 
 
 def disable_kernel(gradebook: Gradebook, assignment: str) -> None:

@@ -47,7 +47,7 @@ def _edited_points(
         if id in defaults and float(cell.metadata.nbgrader.points) not in (defaults[id], actual[id])
     ]:
         yield (
-            f"The points that you set on {', '.join(edited)} are ignored: the tests of "
+            f"The source notebook's points on {', '.join(edited)} are ignored: the tests of "
             f"{lab.assignment} are worth {sum(actual.values())}. To change that, set weights under "
             f"[labs.{lab.name}] in course.toml."
         )

@@ -10,6 +10,7 @@ from typing import Protocol
 import msgspec
 
 from autograder.base.catalog import DEFAULT_CAP, Lab
+from autograder.base.verdict import Verdict
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.runner.cached_jobs import run_all, run_or_reuse
 from autograder.course.runner.grade_one import GradingResult, grade_files, internal_error_result
@@ -18,6 +19,7 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.course.submissions.students import Student, collect_submission
 from autograder.course.submissions.unreadable import describe_unreadable
+from autograder.grading.tests import list_tests
 from autograder.report.figure_files import prune_figures
 
 # receives a finished student, and whether the result was cached
@@ -110,7 +112,7 @@ def grade_cached(
     def is_current(stored: Record) -> bool:
         secret = "" if stored.result.secret == NO_SECRET else stored.result.secret
         is_open = stored.result.undecided if retry_undecided else stored.result.is_disturbed
-        must_regrade = force or is_open
+        must_regrade = force or is_open or _lacks_hardening_verdicts(stored.result, lab)
         return not must_regrade and stored.key == cache_key(submission, lab, config, secret)
 
     def grade() -> Record:
@@ -122,6 +124,18 @@ def grade_cached(
         )
 
     return run_or_reuse(store, student, is_current, grade)
+
+
+def _lacks_hardening_verdicts(result: GradingResult, lab: Lab) -> bool:
+    """Return whether a hardening test has gained or lost its points, and has no verdict to reuse.
+
+    For example, the time limit can stop the tests without points, which run last.
+    """
+    [stored] = result.grade.labs
+    counted = {test.name for test in stored.tests if test.hardening}
+    tests = list_tests(lab) if lab.weights else []
+    changed = counted ^ {test.name for test in tests if test.is_hardening}
+    return not changed <= {t.name for t in stored.reported if t.verdict is not Verdict.UNKNOWN}
 
 
 def _with_note(result: GradingResult, note: str) -> GradingResult:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import platform
 import shutil
 import tempfile
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import NamedTuple, Protocol
@@ -43,12 +43,18 @@ class RunSettings(msgspec.Struct, frozen=True):
     Attributes:
         seeds: The number of runs per test, or None if it equals the default.
         own_tests: The digests of the instructor's visible and hidden tests, and of an own lab.
-        optional: For each optional test that has a weight and runs, whether it counts.
+        optional: For each optional test that has a weight and runs, whether it counts. Hardening tests
+            are not listed, because they run in any case.
     """
 
     seeds: int | None
     own_tests: list[str]
     optional: dict[str, bool] = {}
+
+    def without(self, tests: Container[str]) -> RunSettings:
+        """Return the settings as they would be if some optional tests had no weights."""
+        optional = {name: counts for name, counts in self.optional.items() if name not in tests}
+        return msgspec.structs.replace(self, optional=optional)
 
 
 class Record(msgspec.Struct, frozen=True):
@@ -172,7 +178,8 @@ def run_settings(lab: Lab, config: GradingConfig) -> RunSettings:
     """Return the settings with which a submission would be graded now."""
     own = lab.visible_tests, lab.hidden_tests, *filter(None, [lab.directory])
     tests = list_tests(lab, optional=True) if lab.weights else []
-    optional = {test.name: test.counts for test in tests if test.name in dict(lab.weights)}
+    weighted = [test for test in tests if test.name in dict(lab.weights)]
+    optional = {test.name: test.counts for test in weighted if not test.is_hardening}
     digests = [each and instructor_tests.digest(Path(each)) for each in own]
     return RunSettings(None if config.seeds == SEEDS else config.seeds, digests, optional)
 

@@ -20,7 +20,8 @@ from autograder.base.shell import display_path
 from autograder.base.steps import MODES, Mode
 from autograder.base.text_files import NotText, decode_text, floats_to_ints
 from autograder.base.verdict import Grade, LabVerdict
-from autograder.cluster.runner.decorators import original_name
+from autograder.base.wording import counted
+from autograder.cluster.runner.decorators import hardening_points, original_name
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.course.settings.deadlines import parse_zone
 from autograder.course.settings.exceptions_table import add_exceptions
@@ -44,7 +45,12 @@ from autograder.course.settings.policy import (
 )
 from autograder.course.settings.policy import SettingsError as SettingsError
 from autograder.course.settings.policy import Text as Text
-from autograder.course.settings.renamed_tests import describe_renames, resolve_renames
+from autograder.course.settings.renamed_tests import (
+    describe_moved,
+    describe_removed,
+    describe_renames,
+    resolve_renames,
+)
 from autograder.course.settings.suites import (
     check_directories,
     check_own_tests,
@@ -89,6 +95,7 @@ class LabSettings(PolicySettings, msgspec.Struct, frozen=True):
 
     weights: dict[str, Weight] = {}
     left_out: list[str] = []
+    hardening: bool | None = None  # None leaves it to the course
     seeds: Seeds | None = None
     time_limit: Seconds | None = None
     secret_file: Text | None = None
@@ -120,6 +127,7 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     approaches: bool = True
     mode: Mode | None = None  # the students' default; None leaves it to the edition
     safety_cap: float | None = None  # after parsing, each lab and milestone has its own
+    hardening: bool | None = None  # whether the hardening tests have points
 
     @property
     def zone(self) -> tzinfo | None:
@@ -150,11 +158,43 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             visible_tests=lab_directory(self.folder, self.visible_tests, lab.name),
             hidden_tests=hidden or lab.hidden_tests,
         )
-        return _with_optional_weights(lab, self.of(lab.name))
+        return replace(lab, weights=tuple(self._optional_weights(lab).items()))
+
+    def _optional_weights(self, lab: Lab) -> dict[str, int]:
+        """Return the weights of an assignment's optional tests, which decide whether those count.
+
+        A hardening test has its own points if the course switches them on, or if the milestone names it.
+        The weights of the other tests are applied to stored verdicts, so that changing one reruns nothing.
+        """
+        settings, has_hardening = self.of(lab.name), self.hardening_of(lab.name)
+        if not (settings.weights or has_hardening or lab.selected):
+            return {}
+        weights = {}
+        for test in all_tests(lab):
+            is_switched_on = has_hardening or test.name in (lab.selected or ())
+            if not test.counts and test.name in settings.weights:
+                weights[test.name] = settings.weights[test.name]
+            elif test.is_hardening and is_switched_on and test.name not in settings.left_out:
+                weights[test.name] = hardening_points(test.function)
+        return weights
+
+    def hardening_of(self, lab: str) -> bool | None:
+        """Return the value of `hardening` for a lab, or None if the course has not set it."""
+        own = self.of(lab).hardening
+        return self.hardening if own is None else own
+
+    def total_points(self, lab: Lab) -> int:
+        """Return the points that an assignment's tests are worth."""
+        return sum(test.points for test in list_tests(self.as_scored(lab)))
+
+    def require_points(self, lab: Lab) -> None:
+        """Raise `SettingsError` if an assignment has no points to grade, as can happen in an upgrade."""
+        if not self.total_points(lab):
+            raise SettingsError(_describe_no_points(lab))
 
     def as_scored(self, lab: Lab) -> Lab:
         """Return an assignment with only the tests that count, their weights and its safety cap."""
-        weights = tuple(self.of(lab.name).weights.items())
+        weights = tuple((dict(lab.weights) | self.of(lab.name).weights).items())
         left_out = tuple(self.of(lab.name).left_out)
         # A milestone's selection may also name optional tests that have no weight.
         names = [*included_tests(self, lab), *(lab.selected or ())]
@@ -183,17 +223,6 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             minimize=self.smaller,
             secret_file=Path(self.folder, secret) if secret else None,
         )
-
-
-def _with_optional_weights(lab: Lab, settings: LabSettings) -> Lab:
-    """Return a lab with the weights of its optional tests, which decide whether those run and count.
-
-    All other weights are applied to stored verdicts, so that changing one reruns nothing.
-    """
-    optional = [test.name for test in all_tests(lab) if not test.counts] if settings.weights else []
-    return replace(
-        lab, weights=tuple(each for each in settings.weights.items() if each[0] in optional)
-    )
 
 
 def read_settings(file: Path, gradebook: Query | None = None) -> CourseSettings:
@@ -260,7 +289,8 @@ def parse_settings(
 
 def check_instructor_tests(course: CourseSettings) -> None:
     """Import the instructor's tests of every lab, and raise `SettingsError` if one is unusable."""
-    unweighted = msgspec.structs.replace(course, labs={})  # weights would import them unchecked
+    # Weights would import the tests unchecked.
+    unweighted = msgspec.structs.replace(course, labs={}, hardening=None)
     for lab in map(unweighted.assignment, LABS):
         if lab != LABS[lab.name]:
             check_own_tests(lab)
@@ -290,17 +320,22 @@ def _parse_lab_settings(
         raise SettingsError(
             f"{key}: {both[0]} has a weight and is left out. Remove one of the two settings."
         )
-    lab = _with_optional_weights(lab, settings)
-    _check_assignment(lab, settings, settings, course, key)
+    course = msgspec.structs.replace(course, labs={name: settings})
+    lab = course.assignment(name)
+    _check_policy(settings, course, key)
     parsed = {}
     for milestone, each in milestones.items():
         place = f"{key}.milestones.{milestone}"
         written = _parse_milestone(replace(lab, milestone=milestone), each, place, zone)
         inherited = {field: getattr(settings, field) for field in INHERITED if field not in each}
         parsed[milestone] = msgspec.structs.replace(written, **inherited)
-        part = replace(lab, selected=tuple(parsed[milestone].tests))
-        _check_assignment(part, settings, parsed[milestone], course, place)
-    return msgspec.structs.replace(settings, milestones=parsed)
+        _check_policy(parsed[milestone], course, place)
+    settings = msgspec.structs.replace(settings, milestones=parsed)
+    course = msgspec.structs.replace(course, labs={name: settings})
+    _warn_about_points(course, lab, [*settings.weights, *settings.left_out])
+    for milestone, each in milestones.items():
+        _warn_about_points(course, course.assignment(f"{name}-{milestone}"), each["tests"])
+    return settings
 
 
 def _parse_milestone(lab: Lab, table: Any, key: str, zone: tzinfo | None) -> MilestoneSettings:
@@ -311,12 +346,29 @@ def _parse_milestone(lab: Lab, table: Any, key: str, zone: tzinfo | None) -> Mil
     return msgspec.structs.replace(settings, tests=tests)
 
 
-def _check_assignment(
-    lab: Lab, settings: LabSettings, policy: PolicySettings, course: CourseSettings, key: str
-) -> None:
-    remaining = [test for test in list_tests(lab) if test.name not in settings.left_out]
-    if not any(settings.weights.get(test.name, test.points) for test in remaining):
-        raise SettingsError(f"{key}: the remaining tests are worth 0 points in total.")
+def _warn_about_points(course: CourseSettings, lab: Lab, named: Collection[str]) -> None:
+    """Log an assignment's total if it is 0, or if its settings name a moved or removed test."""
+    changes = list(describe_removed(lab, named))
+    moved = []
+    if course.hardening_of(lab.name) is None:  # a course that sets it knows about hardening
+        moved = list(describe_moved(course.as_scored(lab), named))
+    if not (total := course.total_points(lab)):
+        warn_once(" ".join([_describe_no_points(lab), *changes, *moved]))
+    elif changes or moved:
+        worth = f"{lab.assignment} is worth {counted(total, 'point')} at its next grading."
+        warn_once(" ".join([worth, *changes, *moved]))
+
+
+def _describe_no_points(lab: Lab) -> str:
+    weights = f"set weights or hardening = true under [labs.{lab.name}]"
+    remedy = f"add tests to the milestone, or {weights}" if lab.milestone else weights
+    return (
+        f"{lab.assignment} has no test with points, so it cannot be graded, but it keeps any stored "
+        f"grades. To grade it, {remedy}."
+    )
+
+
+def _check_policy(policy: PolicySettings, course: CourseSettings, key: str) -> None:
     if policy.due and (policy.due.hour, policy.due.minute) == (11, 59):
         warn_once(f"{key}.due is at 11:59 in the morning. For 11:59 PM, write 23:59.")
     if policy.checkoff_weight and not (policy.checkoff_scores or course.checkoff_scores):

@@ -13,11 +13,10 @@ from types import ModuleType
 
 import pytest
 
-from autograder.base.catalog import GIVEN, LABS, REPOSITORY, Lab, LabError
+from autograder.base.catalog import GIVEN, LABS, REPOSITORY, Lab, LabError, current_name, is_removed
 from autograder.base.own_labs import HIDDEN_DIR, register_course
 from autograder.base.shell import display_path
 from autograder.course.settings.policy import SettingsError
-from autograder.course.settings.renamed_tests import current_name
 from autograder.grading import instructor_tests
 from autograder.grading.tests import all_tests, tests_by_module, tests_in
 
@@ -159,7 +158,10 @@ def _check_all_collected(module: ModuleType, place: str) -> None:
 
 
 def milestone_tests(lab: Lab, entries: Sequence[str], key: str) -> list[str]:
-    """Return the tests that a milestone's entries select. An entry names a module or a test."""
+    """Return the tests that a milestone's entries select. An entry names a module or a test.
+
+    A module selects only its tests that count, and a removed test selects nothing.
+    """
     modules = tests_by_module(lab)
     names = [test.name for test in all_tests(lab)]
     known = {name: [name] for name in names}
@@ -170,11 +172,11 @@ def milestone_tests(lab: Lab, entries: Sequence[str], key: str) -> list[str]:
     known = {f"test_{part}": tests for part, tests in parts.items()} | known | parts
     selected: set[str] = set()
     for entry in entries:
-        name = current_name(lab.name, entry) or entry
-        if name not in known:
+        name = current_name(lab.name, entry)
+        if name not in known and not is_removed(lab.name, name):
             hint = "".join(f" Did you mean {m}?" for m in difflib.get_close_matches(name, known, 1))
             raise SettingsError(
                 f"{key}: there is no part or test {entry!r}.{hint} The parts are {', '.join(parts)}."
             )
-        selected.update(known[name])
+        selected.update(known.get(name, ()))
     return [name for name in names if name in selected]

@@ -11,10 +11,14 @@ from autograder.base.failure import Failure, Kind
 from autograder.base.verdict import Grade, LabVerdict, Verdict
 from autograder.course.grades.grade_migration import GradeMigration
 from autograder.course.settings.course_toml import CourseSettings, apply_weights, parse_settings
+from autograder.grading import tests as suites
+from autograder.grading.provenance import suite_version
 from autograder.grading.tests import list_tests, sum_up, with_weight
-from tests.course.classes import make_grade
+from tests.course.classes import LOCK, make_grade
 
-SCORED, DONOR = "test_release_given_up", "test_long_hold"
+SCORED, DONOR = "test_killed_after_the_release", "test_long_hold"
+POINTS = {test.name: test.points for test in list_tests(LOCK)}
+MODULE = {test.name for test in suites.tests_of(LOCK, "test_holders")}
 HOLDERS = {"milestones": {"holders": {"tests": ["holders"]}}}
 Migration = Callable[[GradeMigration, Grade], Grade]
 by_migration = pytest.mark.parametrize(
@@ -51,25 +55,47 @@ def test_a_stored_grade_keeps_its_points(migrate: Migration, has_run: bool) -> N
     assert (lab.points, lab.max_points, lab.broken_guarantees) == (100, 100, [])
 
 
-@by_migration
-def test_a_stored_milestone_keeps_its_points(migrate: Migration) -> None:
-    lab = scored(migrate, settings_with(**HOLDERS), "lock-holders", stored())
-    assert (lab.points, lab.max_points, lab.broken_guarantees) == (20, 20, [])
+def stored_milestone(has_run: bool, suite: str = "earlier") -> Grade:
+    """Return the part of `stored` that the milestone `holders` has run."""
+    grade = stored(has_run)
+    [lab] = grade.labs
+    part = sum_up("lock", [test for test in lab.tests if test.name in MODULE], lab.optional)
+    provenance = msgspec.structs.replace(grade.provenance, suite=suite)
+    return msgspec.structs.replace(grade, labs=[part], provenance=provenance)
+
+
+def undecided_with_points(lab: LabVerdict) -> list[str]:
+    return [test.name for test in lab.tests if test.verdict is Verdict.UNKNOWN and test.max_points]
 
 
 @by_migration
-def test_a_test_that_a_milestone_may_have_gained_is_undecided(migrate: Migration) -> None:
-    lab = scored(migrate, settings_with(**HOLDERS), "lock-holders", stored(has_run=False))
-    assert [t.name for t in lab.tests if t.verdict is Verdict.UNKNOWN and t.max_points] == [SCORED]
+@pytest.mark.parametrize("has_run", [True, False])
+def test_a_stored_milestone_keeps_its_points(migrate: Migration, has_run: bool) -> None:
+    lab = scored(migrate, settings_with(**HOLDERS), "lock-holders", stored_milestone(has_run))
+    total = sum(POINTS[name] for name in MODULE)
+    assert (lab.points, lab.max_points, lab.broken_guarantees) == (total, total, [])
+
+
+@by_migration
+def test_a_test_that_the_course_has_added_is_undecided(migrate: Migration) -> None:
+    grade = stored_milestone(has_run=False, suite=suite_version())
+    lab = scored(migrate, settings_with(**HOLDERS), "lock-holders", grade)
+    assert undecided_with_points(lab) == [SCORED]
+
+
+@by_migration
+def test_a_test_of_another_module_is_undecided_even_after_an_upgrade(migrate: Migration) -> None:
+    settings = settings_with(milestones={"holders": {"tests": ["holders", "test_nested"]}})
+    lab = scored(migrate, settings, "lock-holders", stored_milestone(has_run=False))
+    assert undecided_with_points(lab) == ["test_nested"]
 
 
 @pytest.mark.parametrize(
-    ("lock", "total"),
-    [({"weights": {SCORED: 5}}, 103), ({"weights": {SCORED: 0}}, 98), ({"left_out": [SCORED]}, 98)],
+    ("lock", "points"),
+    [({"weights": {SCORED: 5}}, 5), ({"weights": {SCORED: 0}}, 0), ({"left_out": [SCORED]}, 0)],
 )
 def test_the_settings_of_a_formerly_optional_test_still_apply(
-    lock: dict[str, object], total: int
+    lock: dict[str, object], points: int
 ) -> None:
     settings = settings_with(**lock)
-    tests = list_tests(settings.as_scored(settings.assignment("lock")))
-    assert sum(test.points for test in tests) == total
+    assert settings.total_points(settings.assignment("lock")) == 100 - POINTS[SCORED] + points

@@ -126,7 +126,6 @@ def test_unclear_timestamp_is_no_time(tmp_path: Path, text: str) -> None:
         ("[labs.lock]\nadjustments.a = 5", "labs.lock.adjustments.a: expected { points"),
         ("[labs.lock]\ncheckoff_weight = 20", "labs.lock.checkoff_weight: also set"),
         ('[labs.lock.milestones.a]\ntests = ["pase"]', "labs.lock.milestones.a.tests: there is no"),
-        ("[labs.lock.milestones.a]\ntests = []", "labs.lock.milestones.a: the remaining"),
         (
             '[labs.lock.milestones."../a"]\ntests = ["pace"]',
             "labs.lock.milestones.../a: a milestone",

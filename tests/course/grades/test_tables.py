@@ -126,11 +126,11 @@ def test_result_of_an_older_suite_is_matched_by_test_name(
 ) -> None:
     export(tmp_path, {"ada": stored_by_an_older_suite()})
     summary, (ada, bob), _ = export(tmp_path, {"bob": result(Verdict.FAIL)})
-    assert "test_gone" not in ada
+    assert (ada["test_gone"], bob["test_gone"]) == (str(WORTH[SECOND]), "")
     assert (ada.pop(SECOND), bob.pop(SECOND)) == ("?", str(WORTH[SECOND]))
     third = [*WORTH][2]
     assert {test: ada[test] for test in WORTH if ada.get(test) != bob.get(test)} == {third: "1"}
-    assert int(ada["max_points"]) == 100 - WORTH[SECOND] - WORTH[third] + 1
+    assert int(ada["max_points"]) == 100 - WORTH[third] + 1
     assert int(ada["points"]) == int(ada["max_points"]) - WORTH[FIRST]
     assert ada["undecided_points"] == "0"
     assert ada["trouble"].startswith(f"Graded before the suite had {SECOND}. Grade")

@@ -22,7 +22,7 @@ from tests.course.guide import follow
 from tests.course.screenshots import check_screenshot
 
 PAGE = (REPOSITORY / "book/instructors_settings.md").read_text(encoding="utf-8")
-SETTINGS, _, OPTIONAL_WEIGHTS = re.findall(r"^```toml\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
+SETTINGS, _, HARDENING, OPTIONAL_WEIGHTS = re.findall(r"(?ms)^```toml\n(.*?)^```", PAGE)
 
 
 @pytest.mark.snapshot
@@ -59,6 +59,13 @@ def test_every_setting_is_documented() -> None:
     for name, everywhere, one in rows:
         assert (everywhere.strip() == "yes") == (name in of_all)
         assert (one.strip() == "yes") == (name in of_one)
+
+
+def test_example_of_hardening_is_valid(tmp_path: Path) -> None:
+    (tmp_path / "course.toml").write_text(HARDENING)
+    settings = read_settings(tmp_path / "course.toml")
+    assert settings.total_points(settings.assignment("lock")) > 100
+    assert settings.total_points(settings.assignment("raft")) == 100
 
 
 def test_example_weights_of_optional_tests_are_valid(tmp_path: Path) -> None:

@@ -81,14 +81,14 @@ def nbgrader(course: Path, *steps: list[str], code: int = 0) -> str:
     return done.stderr
 
 
-def gradescope(course: Path, student: str) -> dict:
+def gradescope(course: Path, student: str, work: tuple[str, str]) -> dict:
     home = course / "gradescope"
     if not home.exists():
         with zipfile.ZipFile(course / "lab.zip") as archive:
             archive.extractall(home / "source")
         reuse_bytecode(home / "source")
         (home / "results").mkdir()
-    code, time = WORK[student]
+    code, time = work
     created = time.replace(" UTC", "Z").replace(" ", "T")
     metadata = describe(created, [user(f"{student.upper()}@example.edu")])
     write(home, {"submission/lock.py": code, "submission_metadata.json": json.dumps(metadata)})
@@ -122,7 +122,7 @@ def test_all_routes_give_the_same_grades(course: Path) -> None:
 
     command(f"gradescope {NAME} --out lab.zip", 0)
     for student, points in EXPECTED.items():
-        results = gradescope(course, student)
+        results = gradescope(course, student, WORK[student])
         assert results["score"] == sum(test["score"] for test in results["tests"]) == points
 
     # A new extension reruns no test, and `marks` notices that nbgrader has not seen it.

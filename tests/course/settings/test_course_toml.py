@@ -100,7 +100,6 @@ BAD = {
     "[labs.lock]\nleft_out = [3]": "labs.lock.left_out[0]: expected a string, got a whole number.",
     "[labs.lock]\nleft_out = ['test_x']": "labs.lock.left_out: there is no test 'test_x'",
     f"[labs.lock]\nleft_out = ['{FIRST}']\nweights.{FIRST} = 3": "has a weight and is left out",
-    f"[labs.lock]\nleft_out = {included_tests(CourseSettings(), LOCK)}": "are worth 0 points",
     "seeds = true": "seeds: expected a whole number, got true or false.",
     "seeds = 0": "seeds: expected a whole number >= 1.",
     "time_limit = 0": "time_limit: expected a number > 0.0.",

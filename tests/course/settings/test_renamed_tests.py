@@ -5,7 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from syrupy.assertion import SnapshotAssertion
 
 from autograder.base.catalog import LABS, RENAMED_TESTS
 from autograder.course.settings.course_toml import (
@@ -15,7 +14,7 @@ from autograder.course.settings.course_toml import (
     read_settings,
     warn_once,
 )
-from autograder.grading.tests import list_tests
+from autograder.grading.tests import all_tests, list_tests
 from tests.course.classes import LOCK
 
 FIRST, SECOND, *_ = (test.name for test in list_tests(LOCK))
@@ -44,12 +43,14 @@ def test_renamed_test_keeps_its_settings(tmp_path: Path, caplog: pytest.LogCaptu
     ]
 
 
-def test_removed_test_is_ignored(
-    tmp_path: Path, caplog: pytest.LogCaptureFixture, snapshot: SnapshotAssertion
-) -> None:
-    settings = read(tmp_path, "left_out = ['test_gone']")
-    assert settings == read(tmp_path, "")
-    assert caplog.messages == snapshot
+def test_removed_test_counts_nothing(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+    settings = read(tmp_path, "weights.test_gone = 7")
+    assert settings.total_points(settings.assignment("lock")) == 100
+    [message] = caplog.messages
+    assert message == (
+        "course.toml: lock is worth 100 points at its next grading. "
+        "Removed from the suite, and not counted: test_gone."
+    )
 
 
 @pytest.mark.parametrize("named", [FIRST, "test_older"])
@@ -72,6 +73,7 @@ def test_rename_table_maps_former_names_to_current_ones(
 ) -> None:
     monkeypatch.undo()
     for lab, names in RENAMED_TESTS.items():
-        current = {test.name for test in list_tests(LABS[lab])}
+        current = {test.name for test in all_tests(LABS[lab])}
+        removed = {name for name, now in names.items() if now is None}
         assert not names.keys() & current
-        assert {now for now in names.values() if now} <= current
+        assert {now for now in names.values() if now} <= current | removed
