@@ -247,7 +247,7 @@ except OSError:
     pass
 """
 
-MUTANT = read(MUTANTS / "lock" / "names_are_stripped.toml")
+MUTANT = read(MUTANTS / "lock" / "one_lock_for_all_names.toml")
 CLASS = (
     Student("alice", complete_submission, frozenset()),
     Student("ben", only_cells, frozenset(), ()),

@@ -21,7 +21,7 @@ from autograder.course.class_report.statistics import summarize
 from autograder.course.grades.graded_class import open_graded_class
 from autograder.course.runner.result_store import Record, ResultStore, StoredStudent
 from autograder.course.settings.course_toml import CourseSettings, parse_settings
-from autograder.grading.tests import list_tests
+from autograder.grading.tests import all_tests, list_tests
 from tests.course.classes import LOCK, autograder
 from tests.course.classes import result_without_records as result
 from tests.course.term import VISIBLE, write
@@ -84,7 +84,7 @@ def test_a_submission_counts_once_for_each_rule(tmp_path: Path) -> None:
 
 
 def test_an_ambiguous_failure_is_listed_by_test(tmp_path: Path) -> None:
-    name = "test_far_away_from_the_store"
+    name = "test_acquire_was_refused"
     graded = result(*(Verdict.FAIL if t.name == name else Verdict.PASS for t in list_tests(LOCK)))
     ResultStore(tmp_path / "lock").write(StoredStudent("s"), Record("s", "", "none", graded))
     found = summarize(open_graded_class("lock", tmp_path, None), LOCK, CourseSettings())
@@ -105,13 +105,11 @@ TWO_HOLDERS = "c1 acquired the lock 'a' at 2 s, although c2 has held it since 1 
         ("lock", "long_hold", "timed out after 15 s; expected: all finish", 2),
         ("lock", "pace", TWO_HOLDERS, 1),
         ("lock", "pace", "c1 got the lock 'a' at 2 s, although c2 has had it since 1 s", 1),
-        ("lock", "release_twice", TWO_HOLDERS, 5),
         ("lock", "many_clients release_twice", TWO_HOLDERS, 1),
         ("lock", "many_clients", "c1's acquire of the lock 'a' raised Maybe (lost)", 3),
         ("quorum", "concurrent_puts", "get('x') by c1 returned too early (rule 4)", 4),
         ("quorum", "minority_down", "a put was still waiting (rules 6 and 7)", 6),
         ("quorum", "restart", "a put was still waiting (rules 6 and 7)", None),
-        ("kv", "large_values", "c1: get('x') returned 'a'; expected 'b'", 5),
         ("kv", "pace", "c1: get('x') returned 'a'; expected 'b'", None),
     ],
 )
@@ -122,8 +120,17 @@ def test_an_older_verdicts_message_decides_the_rule(
     failed = [
         msgspec.structs.replace(base, name=f"test_{n}", evidence=message) for n in tests.split()
     ]
-    citations = {test.name: citations_of(test.function) for test in list_tests(LABS[lab])}
+    citations = {test.name: citations_of(test.function) for test in all_tests(LABS[lab])}
     assert [each and each.rules[0] for each in attribute(lab, failed, citations)] == [rule]
+
+
+@pytest.mark.parametrize(
+    ("lab", "message"), [("lock", TWO_HOLDERS), ("kv", "c1: get('x') returned 'a'; expected 'b'")]
+)
+def test_an_older_verdict_of_a_test_with_one_rule_breaks_that_rule(lab: str, message: str) -> None:
+    failed = msgspec.structs.replace(result(Verdict.FAIL).grade.labs[0].tests[0], evidence=message)
+    rule = Citation("Rules", (5,))
+    assert list(attribute(lab, [failed], {failed.name: [rule]})) == [rule]
 
 
 @pytest.mark.parametrize(
@@ -192,4 +199,4 @@ def test_every_cited_rule_is_quoted(name: str) -> None:
 
 def test_quoted_rule_has_its_budget() -> None:
     handout = (GIVEN / "replicated" / "README.md").read_text("utf-8")
-    assert describe_rule(Citation("Rules", (9,)), handout)[1].endswith("at least 100 per second.")
+    assert describe_rule(Citation("Rules", (9,)), handout)[1].endswith("at least 15 per second.")

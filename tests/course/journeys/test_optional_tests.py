@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.base.catalog import GIVEN, LABS, assignment_named
+from autograder.base.catalog import GIVEN, LABS, Lab, assignment_named
 from autograder.course.distribution import export
 from autograder.course.distribution.student_points import student_files
 from autograder.course.gradescope.results import build_results
@@ -28,12 +28,12 @@ from tests.course.term import write
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 
 NAME = "replicated-own"
-TWIN, UNAIDED = "test_given_up_on_own_layers", "test_own_raft_without_fallback"
+TWIN, UNAIDED = "test_leaders_are_killed_on_own_layers", "test_own_raft_without_fallback"
 MILESTONE = """seeds = 1
 [labs.replicated]
 {}
 [labs.replicated.milestones.own]
-tests = ["test_own_raft", "test_given_up"{}]
+tests = ["test_own_raft", "test_leaders_are_killed"{}]
 """
 COUNTED = MILESTONE.format(f"weights.{TWIN} = 5", f', "{TWIN}"')
 BLAME = "Your Raft is at fault"
@@ -50,6 +50,11 @@ def solution(root: Path, raft: str) -> Path:
             write(root, {file: (source / file).read_text("utf-8")})
     shutil.rmtree(root.with_name(f".{root.name}"), ignore_errors=True)
     return root
+
+
+def other_optional_tests(lab: Lab) -> list[str]:
+    """Return the tests that run without points, apart from the hardening tests."""
+    return [t.name for t in list_tests(lab, optional=True) if not (t.counts or t.is_hardening)]
 
 
 def run_pytest(directory: Path, arguments: str, code: int) -> str:
@@ -70,7 +75,9 @@ def test_pytest_reports_a_failure_on_the_own_raft_and_passes(tmp_path):
     assert BLAME in run_pytest(tmp_path, f"{repeat} --state-at end", 0)
     alone = run_pytest(tmp_path, "labs/replicated::test_own_raft --seeds 1", 0)
     assert f"labs/replicated::{UNAIDED} --seed" in alone
-    assert "1 failed" in run_pytest(tmp_path, "labs/replicated --own-layers -k given_up", 1)
+    assert "1 failed" in run_pytest(
+        tmp_path, "labs/replicated --own-layers -k leaders_are_killed", 1
+    )
 
 
 @pytest.mark.parametrize(
@@ -86,7 +93,7 @@ def test_an_unwritten_raft_is_not_attempted(tmp_path, monkeypatch, capsys, raft,
     show_checks("replicated", "own_layers")  # does not raise
     output = capsys.readouterr().out
     assert f"NOT ATTEMPTED optional  {TWIN}" in output
-    assert "0 of 7 optional tests passed" in output
+    assert "0 of 6 optional tests passed" in output
     show_checks("replicated", "", ["test_own_raft"])
     assert f"NOT ATTEMPTED optional  {UNAIDED}" in capsys.readouterr().out
 
@@ -97,7 +104,7 @@ def test_grade_reports_optional_tests_without_changing_its_exit_code(tmp_path, m
     monkeypatch.chdir(tmp_path)
     options = "--course course.toml --seeds 1 --minimize 0 --own-layers --json v.json --html r.html"
     output = command(f"grade labs --lab {NAME} {options}", 0).output
-    assert "3 of 3 points" in output
+    assert "5 of 5 points" in output
     assert BLAME in output
     [lab] = json.loads(Path("v.json").read_text())["labs"]
     assert [test["verdict"] for test in lab["tests"]] == ["PASS", "PASS"]
@@ -125,11 +132,11 @@ def course(tmp_path, monkeypatch):
 def test_an_instructor_gives_points_to_a_test_on_own_layers(course):
     grade_class, table = f"grade-class submitted --lab {NAME} --jobs 1", f"results/{NAME}/class.csv"
     command(grade_class, 0)
-    assert column(table, "student", "points") == {"correct": 3, "faulty": 3, "missing": 3}
+    assert column(table, "student", "points") == {"correct": 5, "faulty": 5, "missing": 5}
     with open(table, newline="") as file:
         assert [name for name in next(csv.reader(file)) if "test_" in name] == [
+            "test_leaders_are_killed",
             "test_own_raft",
-            "test_given_up",
         ]
     report = (course / f"results/{NAME}/students/faulty.html").read_text("utf-8")
     assert BLAME in report
@@ -138,7 +145,7 @@ def test_an_instructor_gives_points_to_a_test_on_own_layers(course):
 
     write(course, {"course.toml": COUNTED})
     command(grade_class, 1)
-    expected = {"correct": 8, "faulty": 3, "missing": 3}
+    expected = {"correct": 10, "faulty": 5, "missing": 5}
     assert column(table, "student", "points") == expected
     nbgrader(
         course,
@@ -158,7 +165,7 @@ def check_that_gradescope_lists_the_optional_failure(course):
     results = build_results(result, settings, "none", 0.0)
     entry = results.tests[-1]
     assert (results.score, entry.name, entry.max_score) == (
-        3,
+        5,
         "own raft without fallback (optional)",
         0,
     )
@@ -182,7 +189,7 @@ def test_a_time_limit_that_ends_only_optional_tests_changes_nothing(course, monk
         course / "submitted/faulty" / NAME, lab, settings.grading_config(lab).resolved()
     )
     assert (result.status, result.trouble) == (grade_one.GradingStatus.GRADED, "")
-    assert result.grade.labs[0].points == 3
+    assert result.grade.labs[0].points == 5
     assert "stopped the optional tests" in result.findings[0]
     assert "replicated/rsm.py" in result.grade.provenance.files
 
@@ -202,11 +209,7 @@ def test_a_student_sees_the_points_that_the_course_gives(tmp_path):
     settings = read_settings(tmp_path / "course.toml")
     lab = settings.assignment("replicated")
     assert sum(test.points for test in list_tests(lab)) == 104
-    assert [test.name for test in list_tests(lab, optional=True) if not test.counts] == [
-        "test_tasks_share_a_clerk",
-        UNAIDED,
-        TWIN,
-    ]
+    assert other_optional_tests(lab) == [UNAIDED, TWIN]
     apply(
         read(HERE / "replicated" / "snapshot_keeps_every_command.toml"),
         SOLUTIONS,
@@ -233,15 +236,13 @@ def test_the_settings_of_optional_tests_reach_practice_runs(tmp_path):
     files = student_files(settings, LABS["replicated"]).items()
     write(tmp_path / "labs/replicated", {str(name): data.decode() for name, data in files})
     expected = {
-        "replicated": ["test_snapshot_stays_small", "test_tasks_share_a_clerk", "test_mine"],
+        "replicated": ["test_mine"],
         NAME: [TWIN],
     }
     for name, optional in expected.items():
         practice = for_practice(assignment_named(name), tmp_path / "labs").lab
         for lab in (practice, settings.as_scored(settings.assignment(name))):
-            assert [
-                test.name for test in list_tests(lab, optional=True) if not test.counts
-            ] == optional
+            assert other_optional_tests(lab) == optional
 
 
 def test_the_helper_modules_of_a_lower_lab_are_collected(tmp_path):

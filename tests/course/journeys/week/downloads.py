@@ -26,11 +26,9 @@ REAL_TESTS = (
     "test_many_clients_and_an_unreliable_store",
     "test_every_put_is_a_maybe",
     "test_acquire_was_refused",
-    "test_wait_given_up",
-    "test_release_by_another",
-    "test_release_twice",
+    "test_killed_holder",
 )
-CORRECT, TRUSTS_MAYBE, FREES_ANY = "", "maybe_taken_for_acquired", "release_frees_whoever_holds"
+CORRECT, TRUSTS_MAYBE, STEALS = "", "maybe_taken_for_acquired", "stolen_after_an_hour"
 
 
 def at(time: str) -> datetime:
@@ -71,7 +69,7 @@ STUDENTS = (
     Student("eroth", "Eva", "Roth", {at("11-07 11:02"): TRUSTS_MAYBE, at("11-09 19:30"): CORRECT}),
     Student("fali", "Farah", "Ali", {at("11-09 14:12"): CORRECT}),
     Student("gberg", "Gus", "Berg", {}),
-    Student("hsato", "Hana", "Sato", {at("11-09 23:52"): FREES_ANY}),
+    Student("hsato", "Hana", "Sato", {at("11-09 23:52"): STEALS}),
     Student("iobi", "Ike", "Obi", {at("11-06 09:48"): CORRECT}),
     Student("jnovak", "Jana", "Novak", {at("11-09 21:17"): TRUSTS_MAYBE}),
     Student("krao", "Kiran", "Rao", {}),

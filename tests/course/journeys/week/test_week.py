@@ -11,7 +11,7 @@ from zipfile import ZipFile
 import pytest
 
 from tests.course.guide import follow
-from tests.course.journeys.week.downloads import FREES_ANY, STUDENTS, TRUSTS_MAYBE, download
+from tests.course.journeys.week.downloads import STEALS, STUDENTS, TRUSTS_MAYBE, download
 from tests.mutants.prices import committed_rows
 
 pytestmark = [pytest.mark.slow, pytest.mark.snapshot]
@@ -58,7 +58,7 @@ def test_the_examples_scores_are_those_of_the_whole_suite(canvas: Path) -> None:
         column(canvas / "results/lock/class.csv", "student", "points"),
         committed_rows(),
     )
-    for student, mutant in ("cdiaz", TRUSTS_MAYBE), ("hsato", FREES_ANY):
+    for student, mutant in ("cdiaz", TRUSTS_MAYBE), ("hsato", STEALS):
         assert f"| {points[student]} |" in prices[f"lock/{mutant}"]
 
 
