@@ -17,7 +17,7 @@ from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.harness.faults import RENAMING
 from autograder.suites.mapreduce.harness.observations import Observations, file_changes
 from autograder.suites.mapreduce.harness.protocol import ASSIGNMENTS, fields_of, read_step
-from autograder.suites.mapreduce.harness.workers import TAKEOVER_LIMIT, Workers
+from autograder.suites.mapreduce.harness.workers import REASSIGN_LIMIT, TAKEOVER_LIMIT, Workers
 from autograder.testkit import Event, Member, Message, Violation
 
 _REPEATS = 20  # that make a livelock
@@ -26,7 +26,8 @@ _BURST_TIME = 0.05  # for that many polls by a worker that does not sleep
 _SLOWNESS = 0.1  # per step, for a worker that polls without sleeping
 _REACTION = 1.0  # for a coordinator to notice that the job is complete
 _RETRY_TIME = 60.0  # for a worker to stop waiting for a lost message
-_STALL = TAKEOVER_LIMIT + 1
+_STALL = REASSIGN_LIMIT + 1  # in which a worker receives only Wait
+_OVERDUE = TAKEOVER_LIMIT + 2  # since the latest assignment
 
 
 class LivelockWatcher:
@@ -49,6 +50,7 @@ class LivelockWatcher:
         self._requests: dict[str, int | None] = {}  # the ID of each worker's open GetTask
         self._slowed: list[Member] = []
         self._waiting_since: dict[str, float] = {}
+        self._assigned_at = 0.0
 
     def __call__(self, event: Event) -> None:
         message = event.message
@@ -66,6 +68,8 @@ class LivelockWatcher:
             self._lost_at |= dict.fromkeys((message.src, message.dest), event.now / 1e6)
         elif event.kind == "send" and message and message.type == "get_task":
             self._requests[event.node] = message.msg_id
+        elif event.kind == "send" and message and message.type in ASSIGNMENTS:
+            self._assigned_at = event.now / 1e6
         elif event.kind == "deliver" and message:
             self._on_delivery(event, message)
 
@@ -111,7 +115,8 @@ class LivelockWatcher:
         if now > since + _REACTION and not self._unreported and self._is_complete():
             self.undismissed.add(worker.id)
             job.cluster.notify()
-        if now < max(since + _STALL, self._lost_at.get(worker.id, -math.inf) + _RETRY_TIME):
+        retried_at = self._lost_at.get(worker.id, -math.inf) + _RETRY_TIME
+        if now < max(since + _STALL, self._assigned_at + _OVERDUE, retried_at):
             return
         self._waiting_since.clear()
         calls = (c for c in job.runs() if c.end < math.inf or job.worker(c.node).running)
