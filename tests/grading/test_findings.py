@@ -104,7 +104,7 @@ def test_every_report_quotes_a_harmless_finding_once():
 
 # ---- a MapReduce worker that writes its intermediate files without a rename ------------------------
 
-OTHERS = ["test_worker_gives_up_without_coordinator", "test_workers_share_nothing"]
+OTHERS = ["test_killed_while_idle", "test_workers_share_nothing"]
 OWN = "test_killed_while_writing_late"
 WORKSPACE = """
 import pathlib, sys

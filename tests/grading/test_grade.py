@@ -101,9 +101,9 @@ def test_all_labs_are_graded_by_default_with_a_summary_and_a_total(
 
 def test_failure_has_a_diagram_and_a_command_that_reproduces_it(root: Path, tmp_path: Path) -> None:
     path = root / "mapreduce" / "worker.py"
-    read = "self._folder / task.file"
-    path.write_text(path.read_text().replace(f"read_input({read})", f'({read}).read_text("utf-8")'))
-    tests = ["test_word_count", "test_inputs_as_they_are"]
+    read = "read_input(self._folder / task.file)"
+    path.write_text(path.read_text().replace(read, f"{read}[:-20]"))
+    tests = ["test_empty_inputs", "test_word_count"]
     code, verdict, text = grade_tests(root, tests, "--jobs=2", "--html", tmp_path / "report.html")
     assert code == 1
     failed = [test for test in verdict["labs"][0]["tests"] if test["verdict"] == "FAIL"]

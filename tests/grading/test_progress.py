@@ -214,7 +214,7 @@ def test_step_is_required_only_if_one_of_its_tests_counts():
     assert names("mapreduce") == ["1", "2a", "2b", "3", "4", "5"]
     assert names("mapreduce", selected=("test_word_count",)) == ["2b"]
     assert names("mapreduce", selected=("test_one_input",)) == ["1"]
-    assert names("mapreduce", selected=("test_inverted_index",)) == ["3"]
+    assert names("mapreduce", selected=("test_inverted_index",)) == ["4"]
     assert "own_layers" not in names("replicated", own_layers=True)
 
 

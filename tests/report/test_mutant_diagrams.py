@@ -37,11 +37,6 @@ CASES = [
         "test_lost_reply",
         ["put → ok, lost", "retry", "① put → PreconditionFailed"],
     ),
-    (
-        "kv/negative_versions_overwrite",
-        "test_nonsense",
-        ["version -1"],
-    ),  # its trace has invalid UTF-8
     ("kv/others_between_check_and_write", "test_clients_race_on_one_key", ["① put → ok", "② put"]),
     (
         "lock/maybe_taken_for_acquired",
@@ -163,7 +158,6 @@ CAUSES = [
         ["client=bob", "KeyDoesNotExist", "no longer owns", "now owns", "client=bob", "→ ok"],
     ),
     ("shards/told_at_the_end", "m1", ["install shard="]),
-    ("twopc/duplicate_prepare_skips_the_log", "A1", ["votes yes on T3", "votes yes on T3"]),
     ("twopc/outcome_is_forgotten", "TC1", ["T1 committed", "Transact T1", "T1 aborted"]),
     ("twopc/restore_keeps_old_outcomes", "TC1", ["installs a snapshot", "T1 aborted"]),
     ("twopc/no_recovery", "TC1", ["crashes", "votes yes"]),

@@ -20,6 +20,10 @@ COSTLY = {
     "test_release_given_up",
     "test_pace",
     "test_waiting_costs_little",
+    "test_many_objects",
+    "test_similar_names",
+    "test_quick_turns",
+    "test_few_requests",
 }
 
 

@@ -32,8 +32,7 @@ EXPENSIVE = {
     *("mapreduce/3", "mapreduce/4", "mapreduce/5", "kv/2", "lock/3"),
     *("replicated/2a", "replicated/2c", "replicated/3"),
     *("shards/6", "shards/11", "shards/12", "shards/13"),
-    "mapreduce/3/many_copies",
-    "raft/3B.7/event_never_cleared",
+    "raft/hardening/event_never_cleared",
 }
 
 
@@ -63,7 +62,7 @@ def is_nightly_mistake(mistake: str) -> bool:
 
 def steps_before(case: str) -> list[Step]:
     steps = steps_of(LABS[case.partition("/")[0]])
-    return steps[: steps.index(STEPS[case])]
+    return [step for step in steps[: steps.index(STEPS[case])] if step.name != OWN_LAYERS]
 
 
 def test_the_expensive_cases_exist() -> None:

@@ -1,16 +1,14 @@
 """A late or unfinished program is never unsafe, and a harmless mistake never hides an unsafe one."""
 
 import asyncio
-from contextlib import suppress
 
 import pytest
 
 from autograder.checkers import Operation
-from autograder.suites.exactly_once.harness import store as once
 from autograder.suites.kv.harness import store as kv
-from autograder.suites.shards.explanations.causes import diagnose_store
+from autograder.suites.shards.harness.deployment import STORE_SYMPTOMS
 from autograder.suites.support.operations.requests import MISSING
-from autograder.suites.support.operations.symptoms import OperationFailed, Symptom
+from autograder.suites.support.operations.symptoms import OperationFailed, Symptom, declare_symptoms
 from autograder.testing import Kind, suite_of
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
@@ -51,7 +49,7 @@ PROVES_REJECTION = [Edit("kv/clerk.py", "if retried:", f"if retried and not ({PR
 def kind_of(edits, test, folder):
     lab = edits[0].file.partition("/")[0]
     root = apply(Mutant(lab, "edited", Recipe("", [], edits)), SOLUTIONS, folder / "root")
-    test = suite_of(lab)[f"test_{test}"] if isinstance(test, str) else test
+    test = suite_of(lab, optional=True)[f"test_{test}"] if isinstance(test, str) else test
     return run_on(root, test, USUAL_SEED, host="inline").failure.kind
 
 
@@ -70,12 +68,12 @@ def kind_of(edits, test, folder):
         (NO_MAYBE, "lost_reply", Kind.SAFETY),
         (TRUSTS_VALUE, "lost_reply", Kind.DEVIATION),
         (TRUSTS_VALUE, "overtaken_put", Kind.SAFETY),
-        pytest.param(SHARED_PUT, "doubt_ends_with_its_put", Kind.SAFETY, marks=pytest.mark.slow),
+        pytest.param(SHARED_PUT, "shared_clerk", Kind.SAFETY, marks=pytest.mark.slow),
         (PROVES_REJECTION, "lost_refusal", Kind.DEVIATION),
         pytest.param(GET_SHARES_NUMBER, "given_up", Kind.DEVIATION, marks=pytest.mark.slow),
         (NO_STEPS, "each_task_runs_once", Kind.PROGRESS),
         (NO_EMPTY_VALUE, "copies_after_later_operations", Kind.ERROR),
-        pytest.param(NUMBER_ZERO, "blocking", Kind.DEVIATION, marks=pytest.mark.slow),
+        pytest.param(NUMBER_ZERO, "blocking", Kind.PROGRESS, marks=pytest.mark.slow),
         pytest.param(HANGS, "broadcast_with_few_messages", Kind.PROGRESS, marks=pytest.mark.slow),
     ],
 )
@@ -95,24 +93,10 @@ def test_a_wrong_rejection_hides_no_race(race, kind, tmp_path):
     assert kind_of(OTHER_ERROR + race, test, tmp_path) is kind
 
 
-@pytest.mark.parametrize(("key", "kind"), [("x", Kind.ERROR), ("y", Kind.SAFETY)])
-def test_an_error_reply_excuses_only_its_own_key(key, kind, tmp_path):
-    async def test(cluster):
-        [clerk] = (await once.start(cluster)).clerks
-        with suppress(OperationFailed):
-            await clerk.put("x", "a")
-        await clerk.must_get(key, "")
-
-    edits = [
-        Edit("exactly_once/server.py", "return PutOk()", "raise OldRequest('no')"),
-        Edit("exactly_once/server.py", 'request.key, ""))', 'request.key, "?"))'),
-    ]
-    assert kind_of(edits, test, tmp_path) is kind
-
-
 def test_a_wrong_rejection_is_a_deviation_in_the_sharded_store():
     async def test(cluster):
         put = Operation("c1", "put", ("x", "a", 0), 0, 1, None, MISSING)
-        raise diagnose_store(cluster, OperationFailed(Symptom.WRONG_REJECTION, "wrong", [put]))
+        declare_symptoms(cluster, STORE_SYMPTOMS)
+        raise OperationFailed(Symptom.WRONG_REJECTION, "wrong", [put])
 
     assert run_on(SOLUTIONS, test, host="inline").failure.kind is Kind.DEVIATION

@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 from autograder.cluster.runner.variants import Test
-from autograder.suites.mapreduce.checks.output import WrongOutput, check_values
 from autograder.suites.storage import test_file
 from autograder.testing import suite_of
 from tests.helpers import run_on
@@ -15,50 +14,27 @@ from tests.mutants.mutants import HERE, SOLUTIONS, apply, mutants_of, read
 
 
 @pytest.mark.parametrize(
-    ("found", "message"),
-    [
-        (
-            "b|a",
-            "reduce received the values of the key 'k' in the wrong order: 'b|a'; expected 'a|b'",
-        ),
-        ("a|c", "the value of the key 'k' is 'a|c'; expected 'a|b'"),
-        ("a", "the value of the key 'k' is 'a'; expected 'a|b'"),
-    ],
-)
-def test_misordered_values_are_distinguished_from_wrong_ones(found: str, message: str) -> None:
-    with pytest.raises(WrongOutput) as raised:
-        check_values({"k": found}, {"k": "a|b"})
-    assert str(raised.value) == message
-
-
-@pytest.mark.parametrize(("found", "order"), [("a|b|c", "sorted by value"), ("c|a|b", "reverse")])
-def test_a_recognizable_order_is_named(found: str, order: str) -> None:
-    with pytest.raises(WrongOutput, match=order):
-        check_values({"k": found}, {"k": "b|a|c"})
-
-
-@pytest.mark.parametrize(
     ("name", "test", "message"),
     [
         (
             "storage/damaged_entries_are_skipped",
-            test_file.test_damaged,
+            test_file.test_invalid_contents,
             """(it contains '{"a": null}'), and opening it succeeded; expected StorageDamaged""",
         ),
         ("storage/damage_without_a_name", test_file.test_damaged, "the error to name the file"),
         (
             "replicated/gets_skip_the_log",
-            suite_of("replicated")["test_group_of_one"],
+            suite_of("replicated", optional=True)["test_group_of_one"],
             "submitted no log entry",
         ),
         (
             "replicated/gets_skip_the_log",
-            suite_of("replicated")["test_disk_is_full"],
+            suite_of("replicated", optional=True)["test_disk_is_full"],
             "submitted no entry",
         ),
         (
             "mapreduce/worker_gives_up_at_the_first_loss",
-            suite_of("mapreduce")["test_long_silence"],
+            suite_of("mapreduce", optional=True)["test_long_silence"],
             "sent only once",
         ),
     ],
@@ -82,7 +58,7 @@ def test_an_early_return_is_reported_with_the_replies_that_arrived(tmp_path: Pat
 def test_the_plainest_case_has_a_label(tmp_path: Path) -> None:
     root = apply(read(HERE / "quorum/waits_for_every_replica.toml"), SOLUTIONS, tmp_path / "root")
     seen = run_on(root, suite_of("quorum")["test_minority_down"], host="inline").seen
-    assert seen.startswith("[N=3, R=2, W=2; a new key] c4's put(")
+    assert seen.startswith("[N=3, R=2, W=2; a new key] c1's put(")
 
 
 @pytest.mark.parametrize(
@@ -102,7 +78,7 @@ def test_the_plainest_case_has_a_label(tmp_path: Path) -> None:
 )
 def test_the_wording_of_a_failure(name: str, tmp_path: Path, snapshot: object) -> None:
     mutant = read(HERE / f"{name}.toml")
-    test = suite_of(mutant.lab)[mutant.recipe.caught_by[0]]
+    test = suite_of(mutant.lab, optional=True)[mutant.recipe.caught_by[0]]
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
     observed = run_on(root, test, seed=7, host="inline").seen.partition("\n")[0]
     promise = " ".join(test.__doc__.split())

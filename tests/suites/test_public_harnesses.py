@@ -10,10 +10,36 @@ from pathlib import Path
 import pytest
 
 from autograder.cluster.runner.variants import Test
-from autograder.testing import Cluster, Verdict, kv, mapreduce, raft, replicated, run_test, twopc
-from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
+from autograder.testing import (
+    Cluster,
+    First,
+    Verdict,
+    is_reply,
+    kv,
+    mapreduce,
+    raft,
+    replicated,
+    run_test,
+    twopc,
+)
+from tests.mutants.mutants import HERE, SOLUTIONS, Edit, Mutant, Recipe, apply, read
 
 pytestmark = pytest.mark.slow
+
+
+async def lost_reply_has_any_outcome(cluster: Cluster) -> None:
+    """A put whose reply is lost ends, whatever it reports."""
+    [clerk] = (await kv.start(cluster)).clerks
+    with cluster.network.rule(First(1, is_reply)):
+        await clerk.must_put("x", "a", 0, *kv.Result)
+
+
+def test_the_kv_harness_adds_no_check_to_a_test(tmp_path: Path) -> None:
+    root = apply(read(HERE / "kv/retry_without_maybe.toml"), SOLUTIONS, tmp_path / "root")
+
+    outcome = run_test(lost_reply_has_any_outcome, root, host="inline")
+
+    assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
 async def job_is_finished(cluster: Cluster) -> None:

@@ -92,7 +92,7 @@ def test_a_worker_may_wait_long_for_each_lost_message(root):
     timers = ("TIMEOUT = 0.3", "TIMEOUT = 29"), ("TRIES = 50", "TRIES = 2")  # rule 7 allows 60 s
     patient = replaced(solution("mapreduce/worker.py"), *timers)
     (root / "mapreduce/worker.py").write_text(patient, encoding="utf-8")
-    outcome = run_on(root, suite_of("mapreduce")["test_many_losses"], SEEDS[0])
+    outcome = run_on(root, suite_of("mapreduce", optional=True)["test_many_losses"], SEEDS[0])
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 

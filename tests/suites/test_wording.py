@@ -44,7 +44,10 @@ def test_a_failure_does_not_depend_on_descriptions(
     mutant: str, tmp_path: Path, monkeypatch
 ) -> None:
     [name, *_] = read(HERE / f"{mutant}.toml").recipe.caught_by
-    test, root = suite_of(mutant.partition("/")[0])[name], mutant_root(mutant, tmp_path)
+    test, root = (
+        suite_of(mutant.partition("/")[0], optional=True)[name],
+        mutant_root(mutant, tmp_path),
+    )
 
     def judgment() -> object:
         outcome = run_on(root, test, host="inline")

@@ -36,6 +36,7 @@ from autograder.grading.notebook.cells import (
     split_header,
 )
 from autograder.grading.source_text import normalize
+from autograder.grading.tests import tests_of
 from autograder.grading.validation import SIZE_LIMIT
 
 _MAX_FILES_PER_NOTEBOOK = 30
@@ -154,6 +155,13 @@ def _unlabeled_cells(notebook: cells.Notebook, lab: Lab) -> Iterator[tuple[str, 
         yield file, normalize(text.encode("utf-8", "replace"))[0]
 
 
+def _is_reordered(order: list[str], lab: Lab) -> bool:
+    """Return whether cells were moved. The place of a check without points varies between releases."""
+    free = {cells.check_id(path.stem) for path in lab.suite if not tests_of(lab, path.stem)}
+    found = [cell_id for cell_id in cells.files_first(order) if cell_id not in free]
+    return found != [cell_id for cell_id in cells.expected_ids(lab) if cell_id in found]
+
+
 def _cell_warnings(notebook: cells.Notebook, lab: Lab, path: PathParts) -> Iterator[str]:
     """Yield warnings about changes to a notebook's structure. They do not affect the score."""
     expected = cells.expected_ids(lab)
@@ -172,7 +180,7 @@ def _cell_warnings(notebook: cells.Notebook, lab: Lab, path: PathParts) -> Itera
     if duplicated := [cell_id for cell_id in expected if count[cell_id] > 1]:
         yield f"Cells appear more than once: {_format_ids(duplicated)}."
     order = list(dict.fromkeys(kept))
-    if cells.files_first(order) != [cell_id for cell_id in expected if cell_id in count]:
+    if _is_reordered(order, lab):
         yield f"Cells were moved. Their order is now {_format_ids(order)}."
     if extra:
         yield f"Graded cells that are not part of the lab are worth nothing: {_format_ids(extra)}."

@@ -71,7 +71,7 @@ def test_an_explanation_changes_no_finding(cause):
         (auditing(DECLARED, cause=HARMLESS), {}),
         (auditing(AssertionError("no rule"), cause=HARMLESS), {}),
         (auditing(AssertionError("no rule")), {}),
-        (auditing(req.PROGRESSES), {}),
+        (auditing(Requirement(None, Kind.PROGRESS, "It ends.")), {}),
         (auditing(overdue()), {}),
         (auditing(Requirement(Rule("kv", "Retries", 3), Kind.COST, "Few.")), {}),
         (auditing(Requirement(req.FILES, Kind.SAFETY, "Whole.", "atomic output")), {"rule": 3}),

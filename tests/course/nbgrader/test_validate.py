@@ -20,7 +20,7 @@ from autograder.grading.notebook.ungraded_cells import skip_when_validating
 from autograder.report.failure_text import format_failure
 
 COMMAND = (
-    "pytest ../mapreduce::test_values_stand_in_the_order_of_the_inputs --seed 3716651641371665164"
+    "pytest ../mapreduce::test_everybody_ends_when_messages_are_lost --seed 3716651641371665164"
 )
 PROMISE = (
     "At most one client holds a lock at a time, whatever the network loses, delays or repeats."

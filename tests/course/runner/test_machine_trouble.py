@@ -181,7 +181,7 @@ def test_reference_is_held_on_a_full_disk_and_then_gets_its_points(tmp_path: Pat
     if not shutil.which("unshare") or subprocess.run([*unshare, "true"]).returncode:
         pytest.skip("needs a mount namespace")
     shutil.copytree(REPOSITORY / "solutions" / "mapreduce", tmp_path / "submitted" / "ann")
-    milestone = '[labs.mapreduce.milestones.large]\ntests = ["test_large_input_in_bounded_memory"]'
+    milestone = '[labs.mapreduce.milestones.large]\ntests = ["test_leftover_files"]'
     (tmp_path / "course.toml").write_text(f"seeds = 1\n{milestone}\n")
     (tmp_path / "small").mkdir()
     command = [sys.executable, "-m", "autograder", "grade-class", "submitted"]

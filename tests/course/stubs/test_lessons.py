@@ -67,6 +67,19 @@ def test_later_steps_link_to_their_files():
     assert "[coordinator.py](coordinator.py)" in step
 
 
+def test_a_check_of_only_hardening_may_be_among_the_others_as_in_released_notebooks():
+    current = json.loads(notebook_of("mapreduce"))
+    order = current["cells"]
+    [network] = (cell for cell in order if cell["id"] == "check-test_network")
+    [end] = (cell for cell in order if cell["id"] == "check-test_end")
+    order.remove(network)
+    order.insert(order.index(end), network)
+
+    notebook = cells.parse(json.dumps(current).encode())
+
+    assert list(_cell_warnings(notebook, LABS["mapreduce"], ("mapreduce.ipynb",))) == []
+
+
 def test_files_may_precede_all_checks_as_in_released_notebooks():
     current = json.loads(notebook_of("replicated"))
     released = sorted(current["cells"], key=lambda cell: not cell["id"].startswith("file-"))

@@ -40,14 +40,22 @@ def test_hints_follow_the_cited_rule(module, rule, step):
 
 def test_failure_with_a_clause_cites_and_shows_only_that_clause():
     rule = Rule("raft", "Persistence", 6)
-    failure = Failure(Kind.ERROR, rule=rule, expected="It is saved.", clause="Full disk")
+    failure = Failure(Kind.ERROR, rule=rule, expected="It is saved.", clause="Own vote")
     verdict = Result("test_a", 0, 1, Verdict.FAIL, "", "", 1, "", 0, 0, failure=failure)
-    cited = 'rule 6 (Persistence), "Full disk", in labs/raft/README.md'
+    cited = 'rule 6 (Persistence), "Own vote", in labs/raft/README.md'
     assert failure_fields(verdict)["handout"] == cited
-    whole, text = (find_help("raft", "", rule, clause).text for clause in ("", "Full disk"))
+    whole, text = (find_help("raft", "", rule, clause).text for clause in ("", "Own vote"))
     assert text.startswith(whole.partition("\n")[0])
-    assert re.findall(r"(?m)^- \*\*(.*?)\.\*\*", text) == ["Full disk"]
+    assert re.findall(r"(?m)^- \*\*(.*?)\.\*\*", text) == ["Own vote"]
     assert whole.count("\n- **") > 1
+
+
+def test_a_hardening_clause_is_shown_alone_and_leads_to_its_step():
+    help = find_help("raft", "test_full_disk", Rule("raft", "Persistence", 6), "Full disk")
+
+    assert help.text.startswith("- **Full disk** (rule 6).")
+    assert help.text.count("- **") == 1
+    assert help.step == "Optional: hardening"
 
 
 def test_a_missing_handout_gives_no_help():

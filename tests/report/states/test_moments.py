@@ -47,7 +47,6 @@ def test_a_needless_election_ends_the_run_at_the_quoted_time(tmp_path, mutant):
         ("kv/pauses_without_limit", "retry"),
         ("lock/cancel_cleanup_races_reacquire", "='', version 3"),
         ("mapreduce/intermediates_deleted_after_the_report", "remove mr-0-1"),
-        ("mapreduce/empty_input_is_not_mapped", "file=empty"),
         ("raft/newest_entry_decides", "applies"),
         ("raft/old_snapshot_is_installed", "snapshot"),
         ("raft/snapshot_in_memory", "napshot"),

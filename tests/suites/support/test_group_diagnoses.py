@@ -77,8 +77,8 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
         ),
         (
             edited("shards/server.py", "config > self._shards", "config >= self._shards"),
-            "log_says_when_a_shard_leaves",
-            "a duplicate Install(config=2) at B.",
+            "steps_are_repeated",
+            "a duplicate Install(config=1) at A.",
         ),
         (
             edited(

@@ -28,12 +28,12 @@ SLEEP = "await __import__('asyncio').sleep"
         (SERVER, GET, "return GetOk('A', 1)", req.CURRENT_ENTRY),
         (CLERK, "return entry.value", "return 'A'", req.CURRENT_ENTRY),
         (SERVER, GET, "raise PreconditionFailed('no')", req.DOCUMENTED_OUTCOME),
-        (SERVER, GET, f"{SLEEP}(99)", req.SERVER_REPLIES),
-        (CLERK, "return entry.value, entry.version", f"{SLEEP}(99)", req.ENDS_AT_REPLY),
+        (SERVER, GET, f"{SLEEP}(99)", req.FINISHES),
+        (CLERK, "return entry.value, entry.version", f"{SLEEP}(99)", req.FINISHES),
         # In the next three cases, the put raises Maybe.
-        (SERVER, "return PutOk()", f"return {SLEEP}(0.3, PutOk())", req.SERVER_REPLIES),
+        (SERVER, "return PutOk()", f"return {SLEEP}(0.3, PutOk())", req.NO_NEEDLESS_MAYBE),
         (SERVER, "request.version != version", "True", req.VERSION_CHECK),
-        (CLERK, "  return\n", "  raise Maybe('retried')\n", req.NO_MAYBE_AFTER_SUCCESS),
+        (CLERK, "  return\n", "  raise Maybe('retried')\n", req.NO_NEEDLESS_MAYBE),
     ],
 )
 def test_edited_program_is_blamed(
@@ -86,7 +86,7 @@ FACTS = {
         CLERK,
         "except CallTimeout:",
         f"except RPCError:\n                {SLEEP}(0.5)",
-        "received KeyDoesNotExist.\nThe test then failed",
+        "received KeyDoesNotExist.",
     ),
     "killed_holder": (LOCK, "holder == _FREE", "holder == _FREE or version", "on version 1: PutOk"),
     "failing": (
@@ -104,8 +104,8 @@ FACTS = {
     "pace": (
         CLERK,
         "request = Put",
-        f"{SLEEP}(0.02); request = Put",
-        "20.0 ms in the clerk before",
+        f"{SLEEP}(0.1); request = Put",
+        "100.0 ms in the clerk before",
     ),
     "acquire_was_refused": (LOCK, PUT, TRUST_MAYBE, "raised Maybe. It then returned"),
     "own_store_and_an_unreliable_network_without_fallback": (
@@ -114,7 +114,7 @@ FACTS = {
         TRUST_MAYBE,
         "must raise Maybe",
     ),
-    "names_are_independent": (
+    "nested": (
         LOCK,
         f"await {FREE}",
         f"self._task = asyncio.create_task({FREE})",
@@ -165,17 +165,17 @@ GUESSES = (
 @pytest.mark.parametrize(
     ("edit", "test", "kind", "rule", "fact"),
     [
-        (READS_FIRST, "overtaken_put", Kind.DEVIATION, req.RETRIES, "sent no Put"),
-        (READS_FIRST, "lost_reply", Kind.DEVIATION, req.RETRIES, "sent a Get"),
+        (READS_FIRST, "overtaken_put", Kind.DEVIATION, req.MAYBE, "sent no Put"),
+        (READS_FIRST, "lost_reply", Kind.DEVIATION, req.MAYBE, "sent a Get"),
         (GUESSES, "lost_reply", Kind.SAFETY, req.OUTCOMES, "sent no Put"),
         (
-            (LOCK, PUT, f"{PUT}; {SLEEP}(0.5)"),
+            (LOCK, PUT, f"{PUT}; {SLEEP}(4.5)"),
             "pace",
             Kind.COST,
             lock.POLLING,
             "that acquire returned",
         ),
-        (FIVE_TRIES, "silent_server_is_not_hammered", Kind.PROGRESS, req.RETRIES, "1 to 5 each"),
+        (FIVE_TRIES, "silent_server_is_not_hammered", Kind.ERROR, None, "1 to 5 each"),
         (REPEATS_PUT, "nested", Kind.PROGRESS, lock.PROGRESS, "PreconditionFailed (2"),
     ],
 )
@@ -196,7 +196,9 @@ def test_only_a_broken_rule_is_cited(edit, test, kind, rule, fact, tmp_path):
 def test_maybe_after_put_ok_passes_tests_of_other_subjects(test, tmp_path):
     [mutant] = [each for each in mutants_of("kv") if each.name == "maybe_for_a_retry_that_is_done"]
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
-    assert run_on(root, suite_of("kv")[f"test_{test}"], SEED, host="inline").seen == ""
+    assert (
+        run_on(root, suite_of("kv", optional=True)[f"test_{test}"], SEED, host="inline").seen == ""
+    )
 
 
 def test_a_final_read_takes_no_points_for_another_rule(tmp_path):

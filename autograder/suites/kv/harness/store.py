@@ -39,6 +39,7 @@ from autograder.testkit import (
     Kind,
     Member,
     Requirement,
+    Violation,
     assert_linearizable,
     verify_at_end,
     within,
@@ -85,14 +86,23 @@ class Store:
         clerks: One `Clerk` for each client.
     """
 
-    def __init__(self, cluster: Cluster, server: Member | FakeStore, clerks: list[Clerk]) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        server: Member | FakeStore,
+        clerks: list[Clerk],
+        checks_messages: bool = True,
+    ) -> None:
         self.cluster = cluster
         self.endpoint = server  # the student's server or a fake
         self.clerks = clerks
         self._verified = 0  # operations
+        # Otherwise the messages are checked only to find the rule of a test that fails anyway.
+        self._checks_messages = checks_messages
         self.invariants = Invariants(cluster, server.id)
         for clerk in clerks:
             clerk.check_invariants = self.invariants.check
+            clerk.checks_every_operation = checks_messages
         declare_symptoms(cluster, _SYMPTOMS)
         explain_failures(cluster, server.id, find_cause)
         cluster.trace.diagnoses.append(partial(explain_result_type, cluster, server.id))
@@ -107,11 +117,19 @@ class Store:
 
     def check(self) -> None:
         """Check that the history is linearizable."""
+        if self._checks_messages:
+            self._check_messages()
+        try:
+            with req.LINEARIZABLE.checking():
+                assert_linearizable(_by_task(self.cluster.history), VersionedStore)
+        except Violation:
+            self._check_messages()
+            raise
+
+    def _check_messages(self) -> None:
         self.invariants.check()
         self.invariants.check_rejections()  # harmless, but such a history is not linearizable
         self._check_late_puts()
-        with req.LINEARIZABLE.checking():
-            assert_linearizable(_by_task(self.cluster.history), VersionedStore)
 
     def _check_late_puts(self) -> None:
         """Judge the rejected puts again, because an attempt may have been applied after the call."""

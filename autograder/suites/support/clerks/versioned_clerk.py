@@ -63,6 +63,7 @@ class Clerk(ClerkHandle):
         self.timeout = OPERATION_TIMEOUT
         self.max_rate = MAX_REQUEST_RATE  # which scales the limit for its process
         self.check_invariants: Callable[[], None] = lambda: None  # see `_checked`
+        self.checks_every_operation = True  # and not only one that surprises the test
 
     async def get(self, key: str) -> Entry | None:
         """Return the key's entry, or None if the clerk raises `KeyDoesNotExist`."""
@@ -126,40 +127,42 @@ class Clerk(ClerkHandle):
         except OperationFailed:
             self.check_invariants()
             raise
-        self.check_invariants()
+        if self.checks_every_operation:
+            self.check_invariants()
 
     async def must_put(self, key: str, value: str, version: int, *allowed: Result) -> Result:
         """Run a put, whose outcome must be one of `allowed` (by default, `Result.APPLIED`)."""
+        allowed = allowed or (Result.APPLIED,)
         with self._checked():
             result = await self.put(key, value, version)
-        allowed = allowed or (Result.APPLIED,)
-        if result not in allowed:
-            put = self._cluster.history.last(self.id, "put", (key, value, version))
-            if self.tolerates_maybe and is_harmless_maybe(self._cluster, put):
-                return result
-            expected = " or ".join(EXPECTED[item] for item in dict.fromkeys(allowed))
-            problem = f"{result.value}; expected {expected}"
-            raise self._failure(_put_symptom(result, allowed), problem, "put", key, value, version)
+            if result not in allowed:
+                self._reject_put(result, allowed, key, value, version)
         return result
+
+    def _reject_put(self, result: Result, allowed: tuple[Result, ...], *args: str | int) -> None:
+        """Raise the failure for an unexpected outcome, unless it is a `Maybe` to tolerate."""
+        put = self._cluster.history.last(self.id, "put", args)
+        if self.tolerates_maybe and is_harmless_maybe(self._cluster, put):
+            return
+        expected = " or ".join(EXPECTED[item] for item in dict.fromkeys(allowed))
+        problem = f"{result.value}; expected {expected}"
+        raise self._failure(_put_symptom(result, allowed), problem, "put", *args)
 
     async def must_get(self, key: str, value: str, version: int) -> None:
         """Run a get, which must return this value and version."""
         with self._checked():
             entry = await self.get(key)
-        if entry != (value, version):
-            observed = (
-                "raised KeyDoesNotExist" if entry is None else f"returned {format_entry(entry)}"
-            )
-            expected = format_entry(Entry(value, version))
-            raise self._failure(Symptom.WRONG_VALUE, f"{observed}; expected {expected}", "get", key)
+            if entry != (value, version):
+                observed = f"returned {format_entry(entry)}" if entry else "raised KeyDoesNotExist"
+                problem = f"{observed}; expected {format_entry(Entry(value, version))}"
+                raise self._failure(Symptom.WRONG_VALUE, problem, "get", key)
 
     async def must_miss(self, key: str) -> None:
         """Run a get, which must raise `KeyDoesNotExist`."""
         with self._checked():
-            entry = await self.get(key)
-        if entry:
-            problem = f"returned {format_entry(entry)}; expected KeyDoesNotExist"
-            raise self._failure(Symptom.WRONG_VALUE, problem, "get", key)
+            if entry := await self.get(key):
+                problem = f"returned {format_entry(entry)}; expected KeyDoesNotExist"
+                raise self._failure(Symptom.WRONG_VALUE, problem, "get", key)
 
 
 def is_harmless_maybe(cluster: Cluster, put: Operation) -> bool:

@@ -172,7 +172,7 @@ def test_the_longest_line_of_all_stubs_does_not_wrap(tab):
 
 def test_the_page_and_the_step_name_a_test_that_needs_a_terminal(tab):
     tab.open("kv_lab.html")
-    note = "test_memory_of_many_clients and test_memory_of_missing_keys measure"
+    note = "test_memory_of_many_clients measures"
     bar = tab.page.locator(".live-bar", has_text=note)
     bar.get_by_role("link", name="Run it").click()
     tab.editor.wait_for()
