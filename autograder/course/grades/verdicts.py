@@ -141,13 +141,18 @@ def _read_table_only(
     rows = read_rows(directory) if (directory / JSON_FILE).exists() else {}
     [current] = apply_weights(settings, build_partial_grade(lab, {})).labs
     weights, own = _hash_weights(current.tests), settings.of(lab.name)
+    counted = {test.name for test in current.tests if not test.hardening}
 
     def is_usable(row: Points) -> bool:
         if row.weights in (None, weights):
             return True
         if row.suite == suite_version():
             return False
-        # Another suite may have had other tests, other points and another total.
+        # Another suite may have divided the points differently. That changes the total of a milestone,
+        # and of a lab with a weight for a test that was since moved or removed.
+        has_former_tests = any(test.name not in counted for test in row.tests)
+        if row.max_points != current.max_points and not (lab.milestone or has_former_tests):
+            return False
         return all(
             test.name not in own.left_out
             and own.weights.get(test.name, test.max_points) == test.max_points
