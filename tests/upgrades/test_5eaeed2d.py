@@ -186,6 +186,8 @@ def test_nbgrader_keeps_grades_comments_and_manual_points_through_the_upgrade(
     names = "lock", "lock-holders"
     (course.folder / "exchange").chmod(0o777)  # extraction may drop the permissions of other users
     cells = {name: read_cells(course.folder, name) for name in names}
+    settings = (course.folder / "course.toml").read_text()
+    switch_on_hardening(course.folder)  # so that the cells' points differ from the stored ones
 
     course.run("-m", "autograder", "add-lab", "lock", "kv")
     log = course.steps(
@@ -201,6 +203,7 @@ def test_nbgrader_keeps_grades_comments_and_manual_points_through_the_upgrade(
     assert log.count(f"ERROR] {NO_POINTS}") == 2
 
     log = course.steps(
+        ["write", "course.toml", settings],
         ["autograde", "lock"],
         ["generate_feedback", "lock", "--student=ben"],
         ["export", "--to=regraded.csv"],
@@ -210,6 +213,19 @@ def test_nbgrader_keeps_grades_comments_and_manual_points_through_the_upgrade(
     assert scores(course, "regraded.csv") == scores(course) | regraded
     assert "ben: 83 -> 103" in log
     assert "Say why that matters." in course.feedback("ben")
+
+    # Cleo has a manual score of 18 in a cell that drops from 20 points to 11.
+    log = course.steps(
+        ["write", "course.toml", f"{settings}[labs.lock]\nweights.test_long_hold = 1"],
+        ["autograde", "lock-holders"],
+        ["export", "--to=held.csv"],
+        ["override", "lock-holders", "cleo", "check-test_holders", "10", "lock"],
+        ["export", "--to=corrected.csv"],
+    )
+
+    assert "cleo: a manual score exceeds the points" in log
+    assert scores(course, "held.csv")["lock-holders", "cleo"] == ""
+    assert scores(course, "corrected.csv")["lock-holders", "cleo"] == "14.0"
 
 
 @pytest.mark.slow

@@ -1,6 +1,7 @@
 """Data that release 95f45b68 wrote still opens whole, and keeps its grades until it is graded again.
 
-That release had no default safety cap. `95f45b68.tar.xz` holds, with model-written locks:
+That release had no default safety cap. The unsafe locks fail only a test that is now hardening.
+`95f45b68.tar.xz` holds, with model-written locks:
 
 - `class/`: results of `grade-class` without settings or a secret, and `grades.csv`. Ben's lock is
   unsafe, and Cleo's fails only a test that had no points.
@@ -88,12 +89,12 @@ def test_grades_and_reports_stay_until_the_class_is_graded_again(data: Path) -> 
     course, students = data / "class", ("ada", "ben", "cleo")
     assert marks(course, *students) == ["100", "96", "100"]
     run(course, "autograder grade-class submitted --lab lock --allow-lost-points")
-    assert marks(course, *students)[:2] == ["100", "80"]
+    assert marks(course, *students)[:2] == ["100", "100"]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("name", "before", "after"), [("nbgrader", [96, 0], [80, 0]), ("capped", [70, 70], [70, 70])]
+    ("name", "before", "after"), [("nbgrader", [96, 0], [100, 0]), ("capped", [70, 70], [100, 100])]
 )
 def test_nbgrader_keeps_each_grade_until_it_is_graded_again(
     data: Path, name: str, before: list[int], after: list[int]

@@ -138,8 +138,7 @@ def test_a_gradebook_keeps_what_people_wrote_when_somebody_is_graded_again(kept:
     clone.steps(["autograde", "lock", "--student", BELA, "--force"], ["grades", "now.json"])
     found = clone.grades("now.json")
     assert {name: (each["score"], each["most"]) for name, each in found.items()} == {
-        # 4 more than in version 1: 7 that needed kv/, but his faulty release costs 3 more
-        BELA: (90, 102),
+        BELA: (102, 102),  # no test needs kv/, and his faulty release fails only hardening tests
         ADA: (102, 102),
         EVE: (3, 102),  # two points by hand, and one beyond
     }
