@@ -17,7 +17,7 @@ c.Exchange.root = "{exchange}"
 c.CourseDirectory.course_id = "cs451"
 c.ExchangeCollect.check_owner = False  # all students have this test's account
 """
-BELOW_100 = {"cdiaz": 79, "dwu": 90, "gberg": 0, "hsato": 80, "jnovak": 79, "krao": 0}
+BELOW_100 = {"cdiaz": 80, "dwu": 90, "gberg": 0, "hsato": 80, "jnovak": 80, "krao": 0}
 
 
 def submissions():

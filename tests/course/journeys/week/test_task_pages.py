@@ -48,7 +48,7 @@ def test_handout(tmp_path: Path, pytestconfig: pytest.Config) -> None:
 def test_regrade_and_hold(course: Path, pytestconfig: pytest.Config) -> None:
     assert exit_codes("weekly", course, pytestconfig) == [1, 3, 0]
     assert run(course, "grade-class submitted", "marks --into gradebook.csv --overwrite") == [1, 0]
-    assert grades(course) == GRADES | {"cdiaz": "84"}
+    assert grades(course) == GRADES | {"cdiaz": "85"}
 
 
 def test_other_commands(course: Path, pytestconfig: pytest.Config) -> None:

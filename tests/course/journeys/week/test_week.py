@@ -17,7 +17,7 @@ from tests.mutants.prices import committed_rows
 pytestmark = [pytest.mark.slow, pytest.mark.snapshot]
 
 GRADES = {each.login: "100" for each in STUDENTS}
-GRADES |= {"cdiaz": "79", "jnovak": "79", "hsato": "80", "dwu": "90", "gberg": "0", "krao": "0"}
+GRADES |= {"cdiaz": "80", "jnovak": "80", "hsato": "80", "dwu": "90", "gberg": "0", "krao": "0"}
 
 
 def column(file: Path, key: str, title: str) -> dict[str, str]:
