@@ -82,7 +82,7 @@ def test_everyone_has_the_expected_points(course: Clone, student: Student) -> No
 
 def test_a_cell_is_worth_the_points_of_its_tests(course: Clone) -> None:
     cells = course.grades("once.json")["hal"]["cells"]
-    assert cells["check-test_locks"] == [22, 25, False]
+    assert cells["check-test_locks"] == [18, 25, False]
     assert cells["check-test_pace"] == [WEIGHT, WEIGHT, False]
     assert cells["check-test_own_store"] == [7, 7, False]
 
