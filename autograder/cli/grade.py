@@ -236,7 +236,10 @@ def _apply_course(labs: list[Lab], course: Path) -> tuple[list[Practice], bool]:
 
     try:
         settings = read_settings(course)
-        scored = [settings.as_scored(settings.assignment(lab.assignment)) for lab in labs]
+        assignments = [settings.assignment(lab.assignment) for lab in labs]
+        for assignment in assignments:
+            settings.require_points(assignment)
+        scored = [settings.as_scored(assignment) for assignment in assignments]
     except SettingsError as error:
         raise click.UsageError(str(error)) from None
     return [Practice(lab, []) for lab in scored], settings.unconfined

@@ -21,11 +21,12 @@ import pytest
 
 from autograder.base.catalog import (
     LABS,
-    RENAMED_TESTS,
     REPOSITORY,
     SUITES,
     Lab,
     MissingSuite,
+    current_name,
+    is_removed,
     own_files,
 )
 from autograder.base.own_labs import HIDDEN_DIR, lab_of_test
@@ -311,10 +312,12 @@ def tests_named(lab: Lab, test: str) -> list[str]:
     """Return the pytest node ID of the named test, or all of the lab's test modules if `test` is ""."""
     if not test:
         return [str(module) for module in lab.suite]
-    test = RENAMED_TESTS.get(lab.name, {}).get(test) or test
-    if node_ids := _node_ids(lab.suite, test):
+    if node_ids := _node_ids(lab.suite, current_name(lab.name, test)):
         return node_ids
-    raise pytest.UsageError(f"{lab.name} has no {test}: `{listing_command(lab)}` lists its tests")
+    problem = "no longer has" if is_removed(lab.name, test) else "has no"
+    raise pytest.UsageError(
+        f"{lab.name} {problem} {test}: `{listing_command(lab)}` lists its tests"
+    )
 
 
 def _node_ids(modules: Sequence[Path], test: str) -> list[str]:

@@ -22,7 +22,7 @@ from typing import Protocol
 import msgspec
 import pytest
 
-from autograder.base.catalog import LABS, Lab
+from autograder.base.catalog import LABS, Lab, is_removed
 from autograder.base.own_labs import register
 from autograder.base.steps import HARDENING, steps_of
 from autograder.base.verdict import TestVerdict, Verdict
@@ -123,8 +123,11 @@ def _select_by_name(
     lab: Lab, modules: dict[Path, list[ListedTest]], names: Sequence[str]
 ) -> dict[Path, list[ListedTest]]:
     known = [test.name for tests in modules.values() for test in tests]
+    # A notebook of an earlier release may name a removed test among those of a step.
+    if all(name not in known and is_removed(lab.name, name) for name in names):
+        raise SelectionError(f"{lab.name} no longer has {', '.join(names)}, so skip this check.")
     for name in names:
-        if name not in known:
+        if name not in known and not is_removed(lab.name, name):
             hint = "".join(f" Did you mean {each!r}?" for each in get_close_matches(name, known, 1))
             raise SelectionError(f"{lab.name} has no test named {name!r}.{hint}")
     return _matching(modules, lambda test: test.name in names)

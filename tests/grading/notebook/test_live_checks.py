@@ -335,3 +335,21 @@ def test_unknown_test_name_is_rejected_with_a_suggestion() -> None:
         SelectionError, match=r"'test_many_client'\. Did you mean 'test_many_clients'"
     ):
         select_tests(LAB, "", ["test_many_client"])
+
+
+def selected_names(lab, part="", names=()):
+    modules = select_tests(LABS[lab], part, names)
+    return [test.name for tests in modules.values() for test in tests]
+
+
+def test_a_check_of_an_earlier_release_skips_its_removed_tests():
+    assert selected_names("kv", names=["test_nonsense", "test_pace"]) == ["test_pace"]
+    with pytest.raises(SelectionError, match="no longer has test_nonsense"):
+        selected_names("kv", names=["test_nonsense"])
+
+
+def test_hardening_tests_run_in_their_own_check_and_not_in_their_modules():
+    assert "test_release_twice" not in selected_names("lock", "holders")
+    assert "test_release_twice" in selected_names("lock", "hardening")
+    assert "test_long_hold" not in selected_names("lock", "hardening")
+    assert "test_many_losses" in selected_names("mapreduce", "network")  # which has no others
