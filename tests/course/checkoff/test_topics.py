@@ -9,7 +9,7 @@ from autograder.base.failure import Failure, Kind
 from autograder.cluster.runner.violation import mistake_then_symptom
 from autograder.course.checkoff import topics
 from autograder.course.errors import CourseError
-from autograder.suites.mapreduce.requirements import ATOMIC_FILES, OWN_TEMPORARY
+from autograder.suites.mapreduce.requirements import ATOMIC_FILES, SORTED_OUTPUT
 
 LAB = LABS["mapreduce"]
 
@@ -22,7 +22,7 @@ LAB = LABS["mapreduce"]
         (ATOMIC_FILES.expected, "mistake", True),
         (ATOMIC_FILES.expected, "symptom", True),
         (ATOMIC_FILES.expected, "detail", False),
-        (OWN_TEMPORARY.expected, "mistake", False),
+        (SORTED_OUTPUT.expected, "mistake", False),
     ],
 )
 def test_a_failure_must_match_the_requirement_and_the_pattern(expected, shows, matches):

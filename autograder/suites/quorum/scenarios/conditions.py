@@ -106,8 +106,8 @@ HISTORIES: dict[str, History] = {
     "": _nothing,
     "after the clerk has put and read the key": _put_and_get,
     "after the clerk has found the key missing": _find_missing,
-    "after an outage": _outage,
     "after the wall clock jumped back": _clock_jumps_back,
+    "after an outage": _outage,
 }
 _SHARED_HISTORIES = HISTORIES | {"after a canceled put and get": _cancel_put_and_get}
 
