@@ -43,7 +43,7 @@ async def test_lost_reply(cluster: Cluster) -> None:
         await clerk.must_get("x", f"after {losses}", version + 1)
 
 
-@points(4)
+@points(3)
 @enforces(4)
 async def test_lost_request_and_reply(cluster: Cluster) -> None:
     """A put that loses its first request and the reply to its retry raises `Maybe` and is applied once."""

@@ -36,7 +36,7 @@ LATENCIES = (0.5, 0.2, 0.04)  # one-way delays in seconds
 DELAYED = 6  # messages of each operation; later ones are fast, so a fixed timeout works too
 
 
-@points(6)
+@points(5)
 @enforces(4)
 @enforces(section="What must always hold")
 async def test_unreliable_network(cluster: Cluster) -> None:
@@ -52,7 +52,7 @@ async def test_unreliable_network(cluster: Cluster) -> None:
     await clerk.must_get("y", "a", 1)
 
 
-@points(6)
+@points(5)
 @enforces(section="What must always hold")
 async def test_unreliable_network_and_many_clients(cluster: Cluster) -> None:
     """On an unreliable network, the operations of many clients are linearizable."""
@@ -119,7 +119,7 @@ async def test_far_server(cluster: Cluster) -> None:
     await clerk.must_get("x", "a", 1)
 
 
-@points(4)
+@points(3)
 @enforces(3, 4)
 async def test_server_hears_and_is_not_heard(cluster: Cluster) -> None:
     """A put is applied once and raises `Maybe` if all replies to its clerk are lost for three seconds."""

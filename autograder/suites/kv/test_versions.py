@@ -13,7 +13,7 @@ from autograder.testkit import GAPS, Cluster, cases, enforces, points
 _POLLS = 35  # gets after which a clerk might cache a key
 
 
-@points(4)
+@points(5)
 @enforces(1, 2)
 async def test_put_and_get(cluster: Cluster) -> None:
     """A put with the current version sets the value and increments the version, and a get returns both."""
@@ -24,7 +24,7 @@ async def test_put_and_get(cluster: Cluster) -> None:
         await clerk.must_get("x", value, version + 1)
 
 
-@points(4)
+@points(5)
 @enforces(2)
 async def test_refused_put_changes_nothing(cluster: Cluster) -> None:
     """A put with any version other than the current one is rejected and changes nothing."""
@@ -39,7 +39,7 @@ async def test_refused_put_changes_nothing(cluster: Cluster) -> None:
             await clerk.must_get("x", stored, current + 1)
 
 
-@points(3)
+@points(4)
 @enforces(1, 2)
 async def test_missing_key(cluster: Cluster) -> None:
     """A get or put of a missing key raises `KeyDoesNotExist`, but a put with version 0 creates it."""
@@ -71,7 +71,7 @@ async def test_puts_of_others_are_seen(cluster: Cluster) -> None:
         await reader.must_get("y", str(version), version + 1)
 
 
-@points(6)
+@points(7)
 @enforces(2)
 @enforces(section="What must always hold")
 async def test_clients_race_on_one_key(cluster: Cluster) -> None:
