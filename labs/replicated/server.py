@@ -29,7 +29,7 @@ class Store:
 
 
 class KVServer(Node):
-    """One server of the replica group; the others are its peers. `Rsm` explains the arguments."""
+    """One server of the replica group. `Rsm` explains the arguments."""
 
     def __init__(self, raft: Any, max_log: int = 0) -> None:
         self._rsm = Rsm(self, Store(), raft, max_log)

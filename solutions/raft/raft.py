@@ -37,7 +37,7 @@ class Role(enum.Enum):
 
 
 class Raft(Part):
-    """One server of a Raft group. The other servers are the peers of its node."""
+    """One server of a Raft group. `node.peers` names the servers, and may include this one."""
 
     def __init__(self, node: Node, machine: Machine) -> None:
         """Start as a follower. From part 3C on, recover the saved state before returning."""

@@ -109,8 +109,8 @@ LEADS_ALONE = Requirement(
 KEEPS_CONTACT = Requirement(
     HEARTBEATS,
     Kind.PROGRESS,
-    "A leader sends each follower a message at least every 0.5 s, whether or not the follower "
-    "replies.",
+    "A leader sends each follower a message at least every 0.5 s, or every 1.5 s while the "
+    "follower does not reply.",
 )
 IDLE_RATE = Requirement(
     HEARTBEATS, Kind.COST, "An idle leader sends each follower at most 50 messages per second."

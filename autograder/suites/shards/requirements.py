@@ -78,7 +78,8 @@ ACKNOWLEDGES = Requirement(
 ACKNOWLEDGES_OLD = Requirement(
     NUMBERS,
     Kind.PROGRESS,
-    "A group replies normally to a duplicate or late `Freeze`, `Install` or `Delete`.",
+    "A group replies normally to a duplicate or late `Freeze`, `Install` or `Delete`. It may reply "
+    "`WrongGroup` only once that move has ended.",
 )
 KEEPS_SERVING = Requirement(
     NUMBERS,

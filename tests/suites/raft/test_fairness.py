@@ -275,6 +275,17 @@ def test_a_safe_variation_passes(name: str, tmp_path: Path) -> None:
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
+@pytest.mark.slow_variations
+@pytest.mark.parametrize("test", ["test_commands_do_not_wait", "test_leader_sends_a_snapshot"])
+def test_a_leader_may_wait_for_each_reply_with_the_default_timeout(test, tmp_path):
+    edit = Edit("raft/raft.py", "wait([sending], timeout=HEARTBEAT)", "wait([sending])")
+    root = apply(Mutant("raft", "edited", Recipe("", [], [edit])), SOLUTIONS, tmp_path / "root")
+
+    outcome = run_on(root, suite_of("raft")[test], host="inline")
+
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
 @pytest.mark.slow
 def test_a_leader_may_lose_an_entry_that_it_has_only_sent(tmp_path: Path) -> None:
     _, changes = SAFE_VARIATIONS["a leader writes its entries while it replicates them"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from autograder.testing import suite_of
+from autograder.testing import Kind, suite_of
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS, apply
 from tests.suites.support.test_own_layers import edited, stored
@@ -73,3 +73,27 @@ def test_the_script_of_a_server_walk_is_short(mutant, tmp_path):
     root = apply(stored(f"shards/{mutant}"), SOLUTIONS, tmp_path / "root")
     test = suite_of("shards")["test_shard_travels_back_and_forth"]
     assert 3 < len(run_on(root, test, 3, host="inline").failure.script) <= 15
+
+
+@pytest.mark.slow_variations
+@pytest.mark.parametrize("test", ["late_steps", "shard_travels_back_and_forth"])
+def test_a_group_may_refuse_an_outdated_step(test, tmp_path):
+    comment = "        # A late freeze must not"
+    refusal = "        if config < shard.config:\n            raise WrongGroup('too late')\n"
+    refusing = edited("shards/server.py", comment, refusal + comment)
+    root = apply(refusing, SOLUTIONS, tmp_path / "root")
+
+    outcome = run_on(root, suite_of("shards")[f"test_{test}"], USUAL_SEED, host="inline")
+
+    assert outcome.seen == ""
+
+
+def test_a_configuration_under_another_key_is_not_unsafe(tmp_path):
+    elsewhere = edited("shards/mover.py", "from shards.spread", 'KEY = "next"\nfrom shards.spread')
+    root = apply(elsewhere, SOLUTIONS, tmp_path / "root")
+    test = suite_of("shards")["test_groups_join_and_leave"]
+
+    outcome = run_on(root, test, USUAL_SEED, host="inline")
+
+    assert outcome.failure.kind is Kind.DEVIATION
+    assert not outcome.is_unsafe

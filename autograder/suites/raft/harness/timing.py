@@ -7,6 +7,7 @@ LOSSY_ELECTION_LIMIT = 60.0  # the same if most votes are late or lost, so that 
 APPLY_LIMIT = 2.0  # for a stable leader to commit a command and all servers to apply it
 REPLY_LIMIT = 1.0  # for a server to reply to a request
 MAX_SILENCE = 0.5  # between two messages from a leader to a follower
+MAX_UNANSWERED_SILENCE = 1.5  # the same if the leader waits for a reply that does not come
 MAX_IDLE_RATE = 50  # messages per second from an idle leader to a follower
 
 # The tighter limits of the hardening step. Other tests use them only to time their own actions.

@@ -19,8 +19,10 @@ from autograder.suites.raft.harness.scripted_peers import ReceivedRequest, Respo
 from autograder.suites.raft.harness.timing import (
     APPLY_LIMIT,
     ELECTION_LIMIT,
+    MARGIN,
     MAX_HEARTBEAT_GAP,
     MAX_IDLE_RATE,
+    MAX_UNANSWERED_SILENCE,
     REACTION_TIME,
     REPLY_LIMIT,
     SLOW_REPLY,
@@ -573,8 +575,8 @@ async def unanswered_snapshot(
 
     await harness.elect(answer)
     began = harness.cluster.now
-    await asyncio.sleep(REPLY_LIMIT)
-    harness.must_keep_contact(began, "n3")
+    await asyncio.sleep(MAX_UNANSWERED_SILENCE + MARGIN)
+    harness.must_keep_contact(began, "n3", limit=MAX_UNANSWERED_SILENCE)
 
     def slow_install(request: ReceivedRequest) -> Reply | RPCError | None:
         if request.peer != "n4" or not isinstance(request.body, InstallSnapshot):

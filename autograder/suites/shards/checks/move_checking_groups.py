@@ -136,7 +136,7 @@ class MoveCheckingGroups(FakeGroupsBase):
             if problem := self._problem(group, type, move, state):
                 message = f"{sent} the first {type} of {move} {problem}"
                 self.fail(
-                    req.STEP_ORDER.broken(
+                    self._requirement_for_steps().broken(
                         message,
                         at_fault=self._sender,
                         files=req.CONTROLLER_FILES,
@@ -147,6 +147,15 @@ class MoveCheckingGroups(FakeGroupsBase):
         if type != "freeze":
             return {"type": f"{type}_ok"}
         return {"type": "freeze_ok", "state": self._states[move] if move in self._frozen else ""}
+
+    def _requirement_for_steps(self) -> Requirement:
+        """Return the requirement that a step breaks if it does not fit the stored configuration.
+
+        A controller may have stored the next configuration under a second key, as in MIT's lab. That
+        departs from our format, but it does not prove that a shard can be lost.
+        """
+        has_other_keys = any(key != KEY for key, _ in self._config_store.store.contents())
+        return req.STORES_CONFIG if has_other_keys else req.STEP_ORDER
 
     def _problem(self, group: str, type: str, move: Move, state: str) -> str:
         """Describe why a new freeze, install or delete is wrong at this point, or return "" if it isn't."""

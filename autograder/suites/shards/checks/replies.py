@@ -48,9 +48,16 @@ async def check_reply(
         raise
 
 
-async def check_step(request: Request, type: str, is_duplicate: bool = False) -> str:
-    """Require the normal reply to a step. Return the shard's state for a freeze, and otherwise ""."""
+async def check_step(
+    request: Request, type: str, is_duplicate: bool = False, is_outdated: bool = False
+) -> str:
+    """Require the normal reply to a step. Return the shard's state for a freeze, and otherwise "".
+
+    No controller needs the reply to an outdated step, so the group may also refuse that with `WrongGroup`.
+    """
     with (req.ACKNOWLEDGES_OLD if is_duplicate else req.ACKNOWLEDGES).checking():
+        if is_outdated and await request.outcome() == WRONG_GROUP:
+            return ""
         if type != "freeze":
             await request.expect(OK)
             return ""

@@ -81,6 +81,7 @@ class Clients:
 
     def __init__(self, cluster: Cluster) -> None:
         self.configs = count(1)  # the numbers of configurations
+        self.outdated: set[Request] = set()  # the steps that were sent after their move had ended
         self._cluster = cluster
         self._clients: dict[str, Client] = {}
         self._numbers: dict[str, int] = {}
@@ -99,6 +100,14 @@ class Clients:
         """Return whether an operation is a write (a `Put` or a `Step`) that has not been sent before."""
         return not isinstance(operation, Get) and operation not in self._sent
 
+    def _is_outdated(self, step: Step) -> bool:
+        """Return whether a step's move has ended: its `Delete` or a later move's step has been sent."""
+        sent = (each for each in self._sent if isinstance(each, Step) and each.shard == step.shard)
+        return any(
+            each.config > step.config or (each.config == step.config and each.type == "delete")
+            for each in sent
+        )
+
     def send(self, server: Server, operation: ShardOperation) -> Request:
         """Send an operation to a server."""
         body = {name: value for name, value in asdict(operation).items() if value is not None}
@@ -115,8 +124,10 @@ class Clients:
         name = f"{subject}'s {text} at {server.id}"
         if operation in self._sent and not isinstance(operation, Get):
             name = f"the duplicate of {name}"
-        self._sent.add(operation)
         request = Request(name, call(self._client(sender), server.id, body))
+        if isinstance(operation, Step) and self._is_outdated(operation):
+            self.outdated.add(request)
+        self._sent.add(operation)
         if not isinstance(operation, Get):
             self._changes.append((server.id[0], operation, request))
         return request.between(self._cluster, sender, server.id)
@@ -196,7 +207,8 @@ class ShardGroup(ScriptedGroup):
     async def step(self, step: Step) -> str:
         """Execute a step, which must succeed. Return the shard's state if it is a freeze."""
         is_duplicate = not self.clients.is_new_change(step)
-        return await check_step(await self.do(step), step.type, is_duplicate)
+        request = await self.do(step)
+        return await check_step(request, step.type, is_duplicate, request in self.clients.outdated)
 
     async def reject(self, put: Put, because: str) -> Outcome:
         """Execute a put, which must get either of the two rejections, and return that error."""
@@ -250,7 +262,8 @@ async def commit_together(
                 request, *allowed, because="of the order in which the requests arrived"
             )
         else:
-            states.append(await check_step(request, operation.type))
+            is_outdated = request in group.clients.outdated
+            states.append(await check_step(request, operation.type, is_outdated=is_outdated))
     return states
 
 

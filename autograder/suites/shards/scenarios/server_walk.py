@@ -341,7 +341,9 @@ class MovingShardsWalk(Walk):
         if step.type == "install" and random.random() < 0.5:  # from a late controller's own freeze
             step = replace(step, state=states.get(step.config, ""))
         is_duplicate = not group.clients.is_new_change(step)
-        state = await check_step(await self._send(group, step, random), step.type, is_duplicate)
+        request = await self._send(group, step, random)
+        is_outdated = request in group.clients.outdated
+        state = await check_step(request, step.type, is_duplicate, is_outdated)
         if step.type == "freeze":
             states[step.config] = state
 
