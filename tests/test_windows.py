@@ -61,7 +61,7 @@ def test_tests_that_need_processes_are_undecided_and_named(tmp_path: Path) -> No
     code, output = on_windows("autograder", "grade", "solutions", *options)
     tests = json.loads(result.read_bytes())["labs"][0]["tests"]
     others = [test for test in tests if test["verdict"] != "PASS"]
-    assert (code, [test["verdict"] for test in others]) == (3, ["UNKNOWN"] * 5), output
+    assert (code, [test["verdict"] for test in others]) == (3, ["UNKNOWN"] * 2), output
     assert f"Not run in exactly_once: {', '.join(test['name'] for test in others)}." in output
     assert "Practice grade" in output
     assert "internal error" not in output
@@ -82,7 +82,7 @@ def test_pytest_lists_the_tests_that_cannot_run() -> None:
     code, output = on_windows("pytest", *suites, "-k", "killed or memory", *options)
     assert code == 0, output
     assert "host: inline" in output
-    assert output.partition("tests that cannot run on this system")[2].count("\ntest_") == 2
+    assert output.partition("tests that cannot run on this system")[2].count("\ntest_") == 1
 
 
 @pytest.mark.slow

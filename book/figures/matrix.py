@@ -128,7 +128,7 @@ def in_words(row: Row, faults: Sequence[Fault]) -> str:
 def one_lab(part: Part, faults: Sequence[Fault]) -> Figure:
     """Render a collapsed table for each of a lab's guarantees, followed by the tests' source code."""
     used = {test for row in part.rows for cell in row.cells.values() for test in cell.tests}
-    listed = [test for test in list_tests(LABS[part.lab]) if test.name in used]
+    listed = [test for test in list_tests(LABS[part.lab], optional=True) if test.name in used]
     tables = "".join(explained(row, faults) for row in part.rows)
     tests = "".join(source(part.lab, test) for test in listed)
     return Figure(
@@ -183,6 +183,7 @@ def anchor(lab: str, test: str) -> str:
 def source(lab: str, test: ListedTest) -> str:
     """Render a test's guarantee, with its source code collapsed below."""
     code = textwrap.dedent(inspect.getsource(test.function))
-    summary = f"<summary><code>{breakable(test.name)}</code> {prose(test.promise)}</summary>"
+    promise = f"Hardening: {test.promise}" if test.is_hardening else test.promise
+    summary = f"<summary><code>{breakable(test.name)}</code> {prose(promise)}</summary>"
     element_id = anchor(lab, test.name)
     return f'<details id="{element_id}">{summary}<pre tabindex="0">{text(code)}</pre></details>'

@@ -28,5 +28,5 @@ def test_a_seed_without_random_faults_gets_one_line(options, count):
     test = "solutions/kv::test_unreliable_network"
     done = run_pytest(test, "-q", "--host=inline", *options.split())
     assert done.returncode == 0, done.stdout
-    end = done.stdout.partition("4 of 4 points")[2]  # the start of a long run scrolls away
+    end = done.stdout.partition("5 of 5 points")[2]  # the start of a long run scrolls away
     assert end.count("This seed turns the random network faults off") == count

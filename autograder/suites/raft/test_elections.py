@@ -20,6 +20,7 @@ from autograder.suites.raft.harness.timing import (
     MAX_HEARTBEAT_RATE,
     MAX_IDLE_RATE,
     MAX_SILENCE,
+    MAX_UNANSWERED_SILENCE,
     REACTION_TIME,
     REPLY_LIMIT,
 )
@@ -222,6 +223,7 @@ class _Pace(NamedTuple):
     """The longest gap and the highest rate of an idle leader's messages, and their requirements."""
 
     gap: float
+    unanswered_gap: float  # after a request without a reply
     rate: int
     too_slow: Requirement
     too_fast: Requirement
@@ -232,9 +234,11 @@ class _Pace(NamedTuple):
 async def test_leader_is_heard(cluster: Cluster) -> None:
     """§5.2: an idle leader keeps sending heartbeats to each follower, without flooding it.
 
-    It starts no election itself, and a follower that does not reply delays no heartbeat.
+    It starts no election itself, and a follower that does not reply delays no other's heartbeats.
     """
-    pace = _Pace(MAX_SILENCE, MAX_IDLE_RATE, req.KEEPS_CONTACT, req.IDLE_RATE)
+    pace = _Pace(
+        MAX_SILENCE, MAX_UNANSWERED_SILENCE, MAX_IDLE_RATE, req.KEEPS_CONTACT, req.IDLE_RATE
+    )
     await _must_keep_pace(cluster, pace)
 
 
@@ -243,7 +247,8 @@ async def test_leader_is_heard(cluster: Cluster) -> None:
 async def test_steady_heartbeats(cluster: Cluster) -> None:
     """An idle leader sends each follower a heartbeat at least every 0.2 s, and at most 20 per second."""
     unmet = req.STEADY_HEARTBEATS
-    await _must_keep_pace(cluster, _Pace(MAX_HEARTBEAT_GAP, MAX_HEARTBEAT_RATE, unmet, unmet))
+    pace = _Pace(MAX_HEARTBEAT_GAP, MAX_HEARTBEAT_GAP, MAX_HEARTBEAT_RATE, unmet, unmet)
+    await _must_keep_pace(cluster, pace)
 
 
 async def _must_keep_pace(cluster: Cluster, pace: _Pace) -> None:
@@ -281,7 +286,9 @@ async def _keep_contact_despite(harness: Harness, silent: tuple[str, ...], pace:
     harness.responder = lambda request: None if request.peer in silent else follow(request)
     since = harness.cluster.now
     await asyncio.sleep(2 * REPLY_LIMIT)
-    harness.must_keep_contact(since, limit=pace.gap, unmet=pace.too_slow)
+    harness.must_keep_contact(
+        since, limit=pace.gap, unanswered_limit=pace.unanswered_gap, unmet=pace.too_slow
+    )
 
 
 @points(3)

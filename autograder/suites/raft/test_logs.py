@@ -15,7 +15,6 @@ from autograder.suites.raft.harness.timing import (
     MAX_ELECTION_TIMEOUT,
     MAX_HEARTBEAT_GAP,
     MAX_IDLE_RATE,
-    MAX_UNANSWERED_SILENCE,
     REACTION_TIME,
     REPLY_LIMIT,
 )
@@ -260,7 +259,7 @@ async def test_commands_do_not_wait(cluster: Cluster) -> None:
     await asyncio.sleep(MAX_HEARTBEAT_GAP)  # it may announce its new commit index
     began, began_idle = cluster.now, len(harness.received)
     await asyncio.sleep(2.0)
-    harness.must_keep_contact(began, "n3", limit=MAX_UNANSWERED_SILENCE)
+    harness.must_keep_contact(began, "n3")
     count = sum(request.peer == "n2" for request in harness.requests(AppendEntries, began_idle))
     if count > 2 * MAX_IDLE_RATE + 1:
         raise req.IDLE_RATE.broken(

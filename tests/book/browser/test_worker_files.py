@@ -31,7 +31,7 @@ def test_the_reference_passes(worker, test):
 def test_a_worker_without_a_temporary_file_fails(worker):
     result = result_of(worker, "test_killed_while_writing", 'f".{name}.{self._name}"', "name")
     assert result["verdict"] == "FAIL"
-    assert "mr-out-" in result["observed"]
+    assert "under its final name" in result["observed"]
 
 
 def test_an_infinite_loop_of_file_operations_is_stopped(worker):

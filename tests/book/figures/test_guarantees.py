@@ -26,7 +26,9 @@ def test_every_cell_has_tests_or_a_reason(lab: str) -> None:
 
 def test_every_test_is_in_its_suite() -> None:
     missing = {
-        (claim.lab, claim.test) for claim in claims() if claim.test not in suite_of(claim.lab)
+        (claim.lab, claim.test)
+        for claim in claims()
+        if claim.test not in suite_of(claim.lab, optional=True)
     }
     assert not missing
 

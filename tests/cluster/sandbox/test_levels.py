@@ -129,14 +129,14 @@ ACTS = {
 def test_the_reference_passes(virtual: Runner, lab: str) -> None:
     write_honest(lab, virtual.settings.root)
     for test in ACTS[lab]:
-        outcome = virtual.run_once(suite_of(lab)[test], 1)
+        outcome = virtual.run_once(suite_of(lab, optional=True)[test], 1)
         assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
 @pytest.mark.parametrize("lab", ["kv", "mapreduce"])
 def test_the_reference_passes_in_real_time(wall: Runner, lab: str) -> None:
     write_honest(lab, wall.settings.root)
-    outcome = wall.run_once(suite_of(lab)[ACTS[lab][0]], 1)
+    outcome = wall.run_once(suite_of(lab, optional=True)[ACTS[lab][0]], 1)
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 

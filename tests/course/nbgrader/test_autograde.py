@@ -110,7 +110,7 @@ def test_cells_have_the_weights_of_the_course() -> None:
     plain, weighed = cell_points(LOCK, parse_settings({}, ".")), cell_points(LOCK, settings)
     assert sum(plain.values()) == 100
     assert weighed["check-test_pace"] == plain["check-test_pace"] + 8
-    assert weighed["check-test_holders"] == plain["check-test_holders"] - 3
+    assert weighed["check-test_holders"] == plain["check-test_holders"] - 10
     assert weighed["check-test_locks"] == plain["check-test_locks"]
 
 

@@ -11,7 +11,6 @@ from typing import Any, NamedTuple
 
 from autograder.base.catalog import SUITES
 from autograder.base.error_codes import error_name
-from autograder.base.failure import Failure
 from autograder.base.wording import short
 from autograder.checkers import KeyValue
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
@@ -23,6 +22,7 @@ from autograder.suites.quorum.harness.fakes import EMPTY, Entry, FakeReplica
 from autograder.suites.support.operations.pending import PendingOperation, overdue
 from autograder.testkit import (
     Cluster,
+    Failure,
     InstalledRule,
     Kind,
     Member,

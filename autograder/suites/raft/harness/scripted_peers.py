@@ -25,6 +25,7 @@ from autograder.suites.raft.harness.timing import (
     MARGIN,
     MAX_ELECTION_TIMEOUT,
     MAX_SILENCE,
+    MAX_UNANSWERED_SILENCE,
     REACTION_TIME,
     REPLY_LIMIT,
     SLOW_REPLY,
@@ -350,17 +351,24 @@ class ScriptedPeers:
         began: float,
         *peers: str,
         limit: float = MAX_SILENCE,
+        unanswered_limit: float = MAX_UNANSWERED_SILENCE,
         unmet: Requirement = req.KEEPS_CONTACT,
     ) -> None:
-        """Check that the leader has sent these peers, or all, a message often enough since a time."""
+        """Check that the leader has sent these peers, or all, a message often enough since a time.
+
+        After a request to which the peer did not reply, `unanswered_limit` replaces `limit`.
+        """
         for peer in peers or self.peers:
             longest, start = self._longest_gap(peer, began)
-            if longest >= limit + REACTION_TIME:
-                calls = exchanges(self.cluster, "n1", peer)
-                last = [each for each in calls if each.sent <= start * 1e6][-1:]
+            if longest < limit + REACTION_TIME:
+                continue
+            calls = exchanges(self.cluster, "n1", peer)
+            last = [each for each in calls if each.sent <= start * 1e6][-1:]
+            allowed = unanswered_limit if last and not last[0].replied else limit
+            if longest >= allowed + REACTION_TIME:
                 raise unmet.broken(
                     f"n1 was elected, and then sent {peer} no heartbeat for {longest:.3f} s; expected a "
-                    f"message every {limit:g} s"
+                    f"message every {allowed:g} s"
                     + "".join(f"\nBefore that pause, {peer} {each}." for each in last),
                     involved=[peer],
                     moment=next((each.returned or each.sent for each in last), None),

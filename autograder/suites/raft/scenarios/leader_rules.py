@@ -576,7 +576,7 @@ async def unanswered_snapshot(
     await harness.elect(answer)
     began = harness.cluster.now
     await asyncio.sleep(MAX_UNANSWERED_SILENCE + MARGIN)
-    harness.must_keep_contact(began, "n3", limit=MAX_UNANSWERED_SILENCE)
+    harness.must_keep_contact(began, "n3")
 
     def slow_install(request: ReceivedRequest) -> Reply | RPCError | None:
         if request.peer != "n4" or not isinstance(request.body, InstallSnapshot):

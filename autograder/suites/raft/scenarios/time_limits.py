@@ -21,7 +21,6 @@ from autograder.suites.raft.harness.timing import (
     LONG_OUTAGE,
     MARGIN,
     MAX_ELECTION_TIMEOUT,
-    MAX_UNANSWERED_SILENCE,
     REACTION_TIME,
 )
 from autograder.suites.raft.harness.wire import Reply, describe_entry
@@ -194,7 +193,7 @@ class _Trial:
             await asyncio.sleep(COMMIT_LIMIT + REACTION_TIME)
             self._check_latencies()
         if self._followers.prompt:
-            harness.must_keep_contact(self._began, limit=MAX_UNANSWERED_SILENCE)
+            harness.must_keep_contact(self._began)
         harness.responder = follow
         await self._must_converge()
 
@@ -274,8 +273,7 @@ async def long_outage(harness: Harness, commands: int) -> None:
     places = [await harness.must_submit(harness.command()) for _ in range(commands)]
     began = harness.cluster.now
     await asyncio.sleep(LONG_OUTAGE)
-    harness.must_keep_contact(began, "n2")
-    harness.must_keep_contact(began, limit=MAX_UNANSWERED_SILENCE)
+    harness.must_keep_contact(began)
     harness.responder = follow
     event = f"began to reply after {LONG_OUTAGE:g} s of silence"
     await _must_catch_up(harness, "n3", places[-1], MAX_ELECTION_TIMEOUT, event)
