@@ -20,6 +20,15 @@ MOVED = {
     "working": ("after_passing", {}),
     "case_studies": ("spanner", {"spanner-waiting-out-the-clock-s-error": "why-wait"}),
 }
+# For each page with steps that have a new title: the number in a step's heading, and its released anchor.
+RETITLED = {
+    "lock_lab": {"Step 3": "step-3-crashes-and-misuse"},
+    "mapreduce_lab": {"Step 3": "step-3-worker-crashes", "Step 4": "step-4-an-unreliable-network"},
+    "raft_log_lab": {"Step 3B.7": "step-3b-7-send-commands-at-once"},
+    "raft_crashes_lab": {"Step 3C.3": "step-3c-3-survive-a-full-disk"},
+    "raft_snapshots_lab": {"Step 3D.4": "step-3d-4-manage-disk-space"},
+    "storage_lab": {"Step 3": "step-3-crashes-and-disk-failures"},
+}
 # For each page with renumbered sections: the number in a section's heading, and its released anchor.
 RENUMBERED = {
     "mapreduce_lab": {"Step 2a": "step-2-map-tasks-and-reduce-tasks"},
@@ -107,12 +116,13 @@ def setup(app: Sphinx) -> dict[str, bool]:
 
 
 def _keep_old_anchors(app: Sphinx, tree: nodes.document) -> None:
-    """Give each renumbered section its old anchor too, which is in links and in a reader's saved step."""
-    anchors = RENUMBERED.get(app.env.docname, {})
+    """Give a renumbered or retitled section its old anchors, which is in links and in a reader's saved step."""
     for section in tree.findall(nodes.section):
-        if old := anchors.get(section[0].astext().partition(":")[0]):
-            section["ids"].append(old)
-            tree.ids[old] = section
+        number = section[0].astext().partition(":")[0]
+        for table in (RENUMBERED, RETITLED):
+            if old := table.get(app.env.docname, {}).get(number):
+                section["ids"].append(old)
+                tree.ids[old] = section
 
 
 def _write_forwarding_pages(app: Sphinx, error: Exception | None) -> None:

@@ -87,7 +87,9 @@ def test_workspaces_lead_on_along_the_path(site):
         last = lab["steps"][-1]["page"].removesuffix(".html")
         assert lab["next"]["address"] == f"{PAGES[PAGES.index(last) + 1]}.html"
         assert lab["title"].startswith(f"Lab {MIT[name]}:" if name in MIT else "Warm-up")
-        assert lab["steps"][-1]["group"].startswith("Part 3D:") == (name == "raft")
+        assert any(step["group"].startswith("Part 3D:") for step in lab["steps"]) == (
+            name == "raft"
+        )
     assert PAGES[0] == "gossip_begin"  # so the main button skips nothing
 
 

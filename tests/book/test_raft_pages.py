@@ -27,7 +27,8 @@ RELEASED_STEPS = {
 def test_steps_keep_their_released_ids_and_link_to_their_lessons(site):
     for lesson, released in RELEASED_STEPS.items():
         steps = list(steps_of(f"{lesson}_lab.html", site.page(f"{lesson}_lab")))
-        assert [step.aliases[0] for step in steps] == released.split()
+        numbered = [step for step in steps if step.id != "optional-hardening"]
+        assert [step.aliases[0] for step in numbered] == released.split()
         assert not site.page(lesson).select(".lab-check")
         expected = ["storage.html"] * (lesson == "raft_crashes") + [f"{lesson}.html"]
         for step in steps:

@@ -65,7 +65,8 @@ def test_every_step_opens_and_its_tests_run_on_the_stubs(session: Session, name:
         tab.page.locator(
             f"#checklist [aria-current=step][href='{row.get_attribute('href')}']"
         ).wait_for()
-        assert tab.page.locator("#test-list .untried").count() == 0
+        is_hardening = row.get_attribute("href") == "#optional-hardening"  # it runs only on request
+        assert (tab.page.locator("#test-list .untried").count() > 0) == is_hardening
         assert tab.page.locator("#step .check:empty").count() == 0
 
 

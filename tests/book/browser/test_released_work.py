@@ -39,8 +39,8 @@ def test_saved_code_results_and_progress_are_restored(tab, saved, tmp_path):
     tab.editor.wait_for()
     files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
     assert tab.export(tmp_path / "work.zip") == files
-    assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/19"]
-    assert tab.text("#summary") == "This step: 3 of 19 tests passed"  # and none is old
+    assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/12"]
+    assert tab.text("#summary") == "This step: 3 of 12 tests passed"  # and none is old
     current = {test.name: test for test in list_tests(LABS["kv"])}
     for test in json.loads(storage["course-records/results/kv:losses"])["tests"]:
         tab.select(test["name"])
@@ -81,7 +81,8 @@ def test_a_workspace_and_puzzle_scores_are_restored(tab, workspace_data, tmp_pat
 
     tab.enter("kv.html")
     assert tab.text("#step h2").startswith("Step 2")
-    assert tab.text("#progress").startswith(f"{len(records('progress/kv')[0])} of ")
+    still_counted = {*records("progress/kv")[0]} & {test.name for test in list_tests(LABS["kv"])}
+    assert tab.text("#progress").startswith(f"{len(still_counted)} of ")
     width = page.locator(".divider[data-side=left]").get_attribute("aria-valuenow")
     assert int(width) > records("panes")[0]["left"] == 26, "the old default is too narrow now"
     files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}

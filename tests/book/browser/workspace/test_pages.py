@@ -177,4 +177,4 @@ def test_the_page_and_the_step_name_a_test_that_needs_a_terminal(tab):
     bar.get_by_role("link", name="Run it").click()
     tab.editor.wait_for()
     assert note in tab.text("#step")
-    assert tab.text("#progress") == "0 of 39 tests passed"
+    assert tab.text("#progress") == "0 of 30 tests passed"

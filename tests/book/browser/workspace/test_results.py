@@ -90,15 +90,15 @@ def store(tab, file, text):
 
 def test_only_code_that_a_test_can_run_makes_its_pass_old(tab):
     for file, progress in (
-        ("raft/raft.py", "26 of 26 tests passed ✓"),
-        ("kv/server.py", "26 of 26 tests passed (2 old)"),
-        ("mapreduce/worker.py", "26 of 26 tests passed (26 old)"),
+        ("raft/raft.py", "20 of 20 tests passed ✓"),
+        ("kv/server.py", "20 of 20 tests passed (2 old)"),
+        ("mapreduce/worker.py", "20 of 20 tests passed (20 old)"),
     ):
         store(tab, file, "# edited")
         assert tab.text("#progress") == progress
     for name in ("workspace-lock", "lock_lab", "intro"):
         tab.open(f"{name}.html")
-        tab.page.get_by_text("26 of 26 tests passed (26 old)").wait_for()
+        tab.page.get_by_text("20 of 20 tests passed (20 old)").wait_for()
         ticks = ".score, .mark, .live-passed, .page-progress, .live-progress, #lab-progress"
         assert tab.page.locator(ticks, has_text="✓").count() == 0
 
@@ -124,7 +124,7 @@ def test_a_passed_check_has_a_tick_instead_of_an_old_error(tab):
     assert tab.text("#problems") == ""
     assert tab.text("#test-list li:first-child").split() == ["✓", "test_acquire_and_release"]
     tab.click("Continue the step")
-    assert tab.page.locator(".check .score").all_inner_texts() == ["1/1 ✓", "1/7"]
+    assert tab.page.locator(".check .score").all_inner_texts() == ["1/1 ✓", "1/6"]
 
 
 def test_a_run_of_all_steps_ends_at_the_first_failure(tab):
@@ -229,7 +229,7 @@ def baselines(tab):
 def test_a_baseline_is_the_last_pass_or_else_the_first_finish_of_a_step(tab):
     lab = json.loads(tab.page.locator("#lab").text_content())
     required = [name for name, test in lab["tests"].items() if not test["optional"]]
-    first, second, third = (max({*step["tests"]} & {*required}) for step in lab["steps"])
+    first, second, third = (max({*step["tests"]} & {*required}) for step in lab["steps"][:3])
     tab.page.evaluate("localStorage.clear()")
     for text, failing in (("# 1", [first]), ("# 2", []), ("# 3", []), ("# 4", [first])):
         tab.edit(LOCK, text)
@@ -294,7 +294,7 @@ def test_an_edit_during_a_run_earns_nothing_until_it_is_undone(tab):
     tab.editor.press("#")
     tab.page.evaluate("resume()")
     tab.finish()
-    assert tab.text("#progress") == "26 of 26 tests passed (26 old)"
+    assert tab.text("#progress") == "20 of 20 tests passed (20 old)"
     tab.editor.press("Backspace")
     assert "You finished the lab" in tab.text("#finished")
 
@@ -305,7 +305,7 @@ def test_neither_one_seed_nor_an_undecided_run_is_a_pass(tab):
     tab.click("Undecided")
     tab.page.evaluate("verdicts = {}")
     tab.run("Repeat seed")
-    assert tab.text("#progress") == "25 of 26 tests passed"
+    assert tab.text("#progress") == "19 of 20 tests passed"
 
 
 def test_new_tests_on_the_site_make_passes_old(tab, site):
@@ -332,11 +332,11 @@ def test_imported_passes_count_only_with_their_code(tab, tmp_path):
     tab.run()
     tab.upload(upload)
     tab.click("Import selected files")
-    assert tab.text("#progress") == "25 of 26 tests passed (19 old)"
+    assert tab.text("#progress") == "19 of 20 tests passed (14 old)"
     tab.upload(upload)
     tab.page.get_by_role("checkbox", name=LOCK).check()
     tab.click("Import selected files")
-    assert tab.text("#progress") == "26 of 26 tests passed ✓"
+    assert tab.text("#progress") == "20 of 20 tests passed ✓"
 
 
 def test_damaged_progress_is_merged_or_gets_a_reason(tab, tmp_path):
@@ -354,22 +354,22 @@ def test_damaged_progress_is_merged_or_gets_a_reason(tab, tmp_path):
     texts = [json.dumps(damaged(each))[: generator.randrange(1000)] for each in files]
     module = f"{tab.address}{SITE_DIRECTORY}/workspace/progress_file.js"
     assert set(tab.page.evaluate(PARSE, [module, texts])) == {"number", "is damaged"}
-    assert tab.text("#progress") == "26 of 26 tests passed ✓"
+    assert tab.text("#progress") == "20 of 20 tests passed ✓"
 
 
 def test_passes_of_a_released_page_are_rerun_and_never_include_a_memory_test(tab):
-    tab.enter("mapreduce.html")
+    tab.enter("kv.html")
     tab.page.evaluate(RELEASED_PASSES)
-    tab.open("mapreduce_lab.html")
-    assert "45 of 46 tests passed" in tab.text(".live-progress")
-    tab.enter("mapreduce.html")
+    tab.open("kv_lab.html")
+    assert "29 of 30 tests passed" in tab.text(".live-progress")
+    tab.enter("kv.html")
     tab.show("tests")
     tab.run("Rerun them")
     assert "You finished the lab in the browser." in tab.text("#finished")
     assert tab.page.locator("#finished p a").get_attribute("href") == "gossip_begin.html#install"
     tab.open("intro.html")
-    assert "45 of 46, finished in the browser ✓" in tab.text("#lab-progress")
-    assert tab.text(".page-progress[data-page='mapreduce_lab.html']") == "✓"
+    assert "29 of 30, finished in the browser ✓" in tab.text("#lab-progress")
+    assert tab.text(".page-progress[data-page='kv_lab.html']") == "✓"
 
 
 def test_a_finished_lab_leads_to_its_game_and_its_ending_and_then_on(tab):
@@ -379,7 +379,7 @@ def test_a_finished_lab_leads_to_its_game_and_its_ending_and_then_on(tab):
     tab.show("step")
     tab.page.locator("#step h2", has_text="Finish the lab").wait_for()
     tab.run()
-    assert tab.text("#summary") == "All steps: 26 of 26 tests passed"
+    assert tab.text("#summary") == "All steps: 20 of 20 tests passed"
     assert tab.page.locator("#finished .primary").get_attribute("href").endswith(".html")
 
 

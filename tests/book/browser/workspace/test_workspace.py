@@ -175,7 +175,7 @@ def _solution_passes_and_prints(tab):
     assert page.evaluate("!document.activeElement.closest('#editors')")
     assert tab.run("Run all steps") == PASSED
     assert page.locator("#checklist .passed").count() == 3
-    assert tab.text("#progress") == "37 of 39, finished in the browser ✓"
+    assert tab.text("#progress") == "29 of 30, finished in the browser ✓"
     assert len(re.findall(r"\d+(?: of |/)\d+", tab.text("body"))) == 2, "the lab's and the step's"
     tab.select("test_put_and_get")
     assert MARKUP in tab.text("#details")
