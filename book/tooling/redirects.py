@@ -116,7 +116,7 @@ def setup(app: Sphinx) -> dict[str, bool]:
 
 
 def _keep_old_anchors(app: Sphinx, tree: nodes.document) -> None:
-    """Give a renumbered or retitled section its old anchors, which is in links and in a reader's saved step."""
+    """Give a renumbered or retitled section its old anchors, which links and saved steps name."""
     for section in tree.findall(nodes.section):
         number = section[0].astext().partition(":")[0]
         for table in (RENUMBERED, RETITLED):

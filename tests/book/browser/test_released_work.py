@@ -41,13 +41,17 @@ def test_saved_code_results_and_progress_are_restored(tab, saved, tmp_path):
     assert tab.export(tmp_path / "work.zip") == files
     assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/12"]
     assert tab.text("#summary") == "This step: 3 of 12 tests passed"  # and none is old
-    current = {test.name: test for test in list_tests(LABS["kv"])}
-    for test in json.loads(storage["course-records/results/kv:losses"])["tests"]:
+    current = {test.name: test for test in list_tests(LABS["kv"], optional=True)}
+    results = json.loads(storage["course-records/results/kv:losses"])["tests"]
+    for test in sorted(results, key=lambda result: current[result["name"]].is_hardening):
+        is_hardening = current[test["name"]].is_hardening
+        if is_hardening:
+            tab.page.evaluate("location.hash = 'optional-hardening'")
         tab.select(test["name"])
         shown = tab.page.locator("#details").text_content()
         assert current[test["name"]].promise.replace("`", "") in shown
         assert test["observed"] in shown
-        assert f"{test['max_points']} point" in shown
+        assert ("optional" if is_hardening else f"{test['max_points']} point") in shown
         linked = " ".join(tab.page.locator("#details .help button").all_inner_texts())
         rules = cite_rules(current[test["name"]].function, "kv")
         assert re.findall(r"Rule (\d+)", linked) == re.findall(r"\d+", rules)
