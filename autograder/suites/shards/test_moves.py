@@ -74,7 +74,7 @@ async def test_other_shards_go_on(cluster: Cluster) -> None:
     deployment = await deploy(cluster)
     await join_initial_groups(deployment, "ABC")
     [clerk], controller = await deployment.clients(1), await deployment.start_controller()
-    [server] = deployment.groups["B"].servers
+    server = deployment.groups["B"].servers[0]  # without it, the group has no majority
     declare_symptoms(cluster, {Symptom.OVERDUE: req.UNAFFECTED})
     for name, groups in (("leave", "AB"), ("join", "ABC")):
         before = deployment.config_store.check_groups("AB" if name == "join" else "ABC")

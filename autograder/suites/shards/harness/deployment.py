@@ -23,7 +23,7 @@ from autograder.suites.support.operations.requests import WRONG_GROUP
 from autograder.suites.support.operations.stalls import end_after_stall
 from autograder.suites.support.operations.symptoms import Symptom, declare_symptoms
 from autograder.suites.support.own_layers.own_group import OWN_LOG, start_own_group
-from autograder.suites.support.own_layers.repeats import uses_own_layers
+from autograder.suites.support.own_layers.repeats import MIN_OWN_SERVERS, uses_own_layers
 from autograder.suites.support.stores.fake_store import Policy, no_faults
 from autograder.testkit import (
     Cluster,
@@ -212,7 +212,7 @@ async def deploy(
     async def start(name: str) -> Group:
         if not uses_own_layers(cluster):
             return await start_group(cluster, name, servers, log)
-        names = [f"{name}{n + 1}" for n in range(servers)]
+        names = [f"{name}{n + 1}" for n in range(max(servers, MIN_OWN_SERVERS))]
         group = await start_own_group(cluster, SERVER, names, log=OWN_LOG)
         await group.settle()
         return group

@@ -36,6 +36,8 @@ LAYERS = {
     "raft": ("Raft", ("raft/raft.py",)),
     "replicated": ("Rsm", ("replicated/rsm.py",)),
 }
+# A group of one needs hardening. A group of two also stops when one server crashes, as tests expect.
+MIN_OWN_SERVERS = 2
 _GROUP_FILE = "replicated/clerk.py"  # one test of `shards` uses its class `Group`
 _SOURCE = re.compile(r"\b((\w+)/\w+\.py):\d")  # the location of a node's exception
 _clusters: WeakSet[Cluster] = WeakSet()

@@ -12,7 +12,7 @@ from autograder.base.error_codes import error_name
 from autograder.checkers import judge_transactions
 from autograder.suites.support.groups.group import Group
 from autograder.suites.support.own_layers.own_group import OwnGroup
-from autograder.suites.support.own_layers.repeats import uses_own_layers
+from autograder.suites.support.own_layers.repeats import MIN_OWN_SERVERS, uses_own_layers
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.checks.coordinator_monitor import Monitor
 from autograder.suites.twopc.checks.ledger import COORDINATOR, GROUPS, list_keys
@@ -207,6 +207,9 @@ async def deploy(
             needless writes or decisions, occasionally aborts for no reason, or takes up to 10 s to
             release locks.
     """
+    if uses_own_layers(cluster):
+        coordinators = max(coordinators, MIN_OWN_SERVERS)
+        replicas = max(replicas, MIN_OWN_SERVERS)
     sessions = await nodes.start_clerks(
         cluster, clients, coordinators, replicas, own_raft or uses_own_layers(cluster)
     )
